@@ -44,9 +44,8 @@ type attempt struct {
 	leaving  bool      // the peer sent a GOAWAY
 	refused  error     // why we reject the peer
 	auto     peers.AutoPrice
-	probed   bool          // the peer has been asked for capacity
-	capacity atomic.Uint64 // of the path towards us in bit/s, as the peer reports it; 0 = unknown
-	peerRTT  atomic.Int64  // round trip as the peer reports it; 0 = unknown
+	probed   bool         // the peer has been asked for its round trip
+	peerRTT  atomic.Int64 // round trip as the peer reports it; 0 = unknown
 }
 
 // uptime returns how long the session has been up.

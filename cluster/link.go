@@ -28,8 +28,6 @@ type link struct {
 	target   *peers.Entry // target of a redirect, for the next dial only
 	backoff  peers.Backoff
 	measured uint64 // latest measured cost; 0 = none
-	load     peers.Load
-	full     bool // as load said last
 
 	neighbour uint64 // hop id of the peer in the last session; 0 = unknown
 	selfDials int    // how many dials in a row have reached this relay itself

@@ -277,7 +277,7 @@ func (c capacity) Probe(report func(lite.Probe)) error {
 	return errors.New("over")
 }
 
-// TestFullLinkDialledAgain: it stays dear for us, and is not declared dear for the other direction.
+// TestFullLinkDialledAgain: its load changes neither our price nor the declared one. Its capacity deals with that.
 func TestFullLinkDialledAgain(t *testing.T) {
 	run(t, static(t, "https://a.example/?cost=auto"), func(t *testing.T, w *world) {
 		over := make(chan struct{})
@@ -298,8 +298,8 @@ func TestFullLinkDialledAgain(t *testing.T) {
 		}
 		s.end <- errors.New("x")
 		time.Sleep(10 * time.Second)
-		if r := w.request(2); r.Declare != lite.Some(10) || w.link().Price != 10+peers.FullPrice {
-			t.Errorf("price %d, declares %+v, want 60 and 10", w.link().Price, r.Declare)
+		if r := w.request(2); r.Declare != lite.Some(10) || w.link().Price != 10 {
+			t.Errorf("price %d, declares %+v, want 10 and 10", w.link().Price, r.Declare)
 		}
 	})
 }

@@ -44,16 +44,13 @@ func (l *link) ownPrice() lite.Optional {
 	switch {
 	case l.entry.Cost.Set:
 		return lite.Some(l.entry.Cost.N)
-	case l.entry.Cost.Auto && l.measured > 0 && l.full:
-		return lite.Some(l.measured + peers.FullPrice)
 	case l.entry.Cost.Auto && l.measured > 0:
 		return lite.Some(l.measured)
 	}
 	return lite.Optional{}
 }
 
-// declared returns the cost to declare to the peer. A measured cost is declared as of now, since it cannot be updated,
-// and without the price of a full link, which is for our direction.
+// declared returns the cost to declare to the peer. A measured cost is declared as of now, since it cannot be updated.
 func (l *link) declared(e peers.Entry) lite.Optional {
 	if p := e.Declared(); p.Set {
 		return lite.Some(p.N)
@@ -91,13 +88,12 @@ func (l *link) takeSample() {
 	l.measure.Reset(peers.AutoEvery)
 	l.probe(l.live)
 	s := l.live.session.Stats()
-	now := time.Now()
-	price, changed := l.live.auto.Take(now, incoming(s, time.Duration(l.live.peerRTT.Load())))
-	full := l.load.Take(now, peers.Traffic{Received: s.BytesReceived, Sent: s.BytesSent, Capacity: l.live.capacity.Load()})
-	if !changed && full == l.full {
+	price, changed := l.live.auto.Take(time.Now(), incoming(s, time.Duration(l.live.peerRTT.Load())))
+	if !changed {
 		return
 	}
-	l.measured, l.full = cmp.Or(price, l.measured), full
+	l.measured = cmp.Or(price, l.measured)
+	full := l.c.cfg.Origin.MeasuredCapacities()[l.live.id] > 0
 	l.c.cfg.Log.Info("cluster link measured; cost changed", "peer", string(l.key), "cost", l.price().V, "full", full)
 	l.setPrice()
 }
@@ -112,8 +108,7 @@ func incoming(s session.Stats, peerRTT time.Duration) peers.Sample {
 	return sample
 }
 
-// probe follows the peer's estimate of the capacity for the rest of the session. Ours is of no use: the cost is for
-// pulling, and only a sender learns what its direction carries.
+// probe follows the peer's measurement of the round trip for the rest of the session.
 func (l *link) probe(a *attempt) {
 	prober := a.session.Prober
 	if a.probed || prober == nil {
@@ -121,12 +116,8 @@ func (l *link) probe(a *attempt) {
 	}
 	a.probed = true
 	l.sessions.Go(func() {
-		err := prober.Probe(func(m lite.Probe) {
-			a.capacity.Store(m.Bitrate)
-			a.peerRTT.Store(int64(m.RTT))
-		})
-		a.capacity.Store(0)
+		err := prober.Probe(func(m lite.Probe) { a.peerRTT.Store(int64(m.RTT)) })
 		a.peerRTT.Store(0)
-		l.c.cfg.Log.Debug("cluster peer has stopped reporting the capacity", "peer", string(l.key), "err", redact(err.Error(), a.entry.Token, a.token))
+		l.c.cfg.Log.Debug("cluster peer has stopped reporting the round trip", "peer", string(l.key), "err", redact(err.Error(), a.entry.Token, a.token))
 	})
 }

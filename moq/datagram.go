@@ -40,6 +40,7 @@ func (w *TrackWriter) WriteDatagram(d Datagram) {
 	if len(t.groups) == 0 { // datagrams are then all that shows a feed to work
 		t.feeds.catchUp(w.feed)
 		t.meter.bytes += uint64(len(d.Payload))
+		w.feed.bytes += uint64(len(d.Payload))
 	}
 	if d.Object != nil {
 		t.classifyLocked(w.feed, d.Object, false)
@@ -92,6 +93,7 @@ func (w *TrackWriter) WriteObjectDatagram(d Datagram, clock Clock) error {
 		t.cache.unmerged.Add(1)
 	}
 	t.meter.bytes += uint64(len(d.Payload))
+	w.feed.bytes += uint64(len(d.Payload))
 	t.datagrams.add(d)
 	t.changedLocked(g, g.set.datagrams, false)
 	return nil

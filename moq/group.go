@@ -41,6 +41,8 @@ type Group struct {
 	ordinal   uint64      // how many whole groups arrived before it
 	arrivedAt time.Time   // when it started to arrive; zero = unknown
 
+	measuredSpan Limit // of the frames that the track's encodedRate has counted; guarded by track.mu
+
 	entry cacheEntry
 }
 

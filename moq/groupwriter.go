@@ -101,6 +101,9 @@ func (w *GroupWriter) writeLocked(p []byte) error {
 		return ErrWrongSize
 	}
 	w.left -= uint64(len(p))
+	if w.feed != nil {
+		w.feed.bytes += uint64(len(p))
+	}
 	w.deliveredLocked()
 	data := g
 	if g.set != nil {
@@ -114,6 +117,9 @@ func (w *GroupWriter) writeLocked(p []byte) error {
 	}
 	fresh := p[uint64(len(p))-(data.pending-w.left):]
 	g.track.meter.bytes += uint64(len(fresh))
+	if w.left == 0 {
+		g.track.meter.encoded.add(g, data.frames[len(data.frames)-1].size)
+	}
 	err := data.writeLocked(fresh)
 	if g.set != nil && w.left == 0 {
 		g.set.queue(w.stream.in)

@@ -12,13 +12,13 @@ import (
 const (
 	// sampleEvery is how often the progress of monitored broadcasts is measured.
 	sampleEvery = 100 * time.Millisecond
-	// rateEvery is the time over which their rates are measured.
-	rateEvery = 2 * time.Second
 	// maxLag, plus two round trips for lost packets, is how far a broadcast can fall behind until its
 	// route counts as too slow.
 	maxLag = 400 * time.Millisecond
 	// slowEvery is how often a broadcast can leave a link for that reason. The others may fit then.
 	slowEvery = time.Second
+	// catchUpTime is how long a broadcast may lag after a switch to a shared link, which has to resend its open groups.
+	catchUpTime = 10 * time.Second
 	// starvedAfter is how overdue frames can be until a link that is suspect counts as down.
 	starvedAfter = time.Second
 )
@@ -26,17 +26,21 @@ const (
 // monitor watches the broadcasts that a relay pulls from another relay, or could get elsewhere.
 // Guarded by Origin.mu.
 type monitor struct {
-	on       bool
-	trusting bool             // see TrustLinks
-	flows    map[string]*flow // by path
-	order    []*flow          // the same, sorted by path unless added is set
-	added    bool
-	samples  []sample                 // an empty buffer, or nil while it is in use
-	orphans  map[*Broadcast]time.Time // see orphan.go; when they last had data
-	sampled  time.Time                // zero while there are no flows
-	rated    time.Time
-	onSwitch func(Switch)
-	onOrphan func(path string) // see OnOrphanTimeout
+	on        bool
+	trusting  bool             // see TrustLinks
+	flows     map[string]*flow // by path
+	order     []*flow          // the same, sorted by path unless added is set
+	added     bool
+	samples   []sample                 // an empty buffer, or nil while it is in use
+	orphans   map[*Broadcast]time.Time // see orphan.go; when they last had data
+	sampled   time.Time                // zero while there are no flows
+	rated     time.Time
+	reported  time.Time    // when the table was last told the bitrates
+	newRates  bool         // a flow has got its first bitrate since then
+	links     []*Neighbour // the relays whose links have flows or a measured capacity
+	overloads uint64       // see Origin.LinkOverloads
+	onSwitch  func(Switch)
+	onOrphan  func(path string) // see OnOrphanTimeout
 }
 
 // flow is a monitored broadcast.
@@ -54,10 +58,11 @@ type flow struct {
 	flowed   bool          // they have
 	stall    time.Duration // the longest gap that has ended within gapWindow, or the last one
 	stallEnd time.Time
-	forgive  bool    // its lag so far does not count
-	bytes    uint64  // since monitor.rated
-	whole    bool    // it has been monitored since then
-	rate     uint64  // bit/s; 0 = unknown
+	began    time.Time // when it got its readers
+	tried    time.Time // when another route was last tried because it had stopped
+	switched time.Time // when it last changed its route
+	forgive  bool      // its lag so far does not count
+	bitrate  bitrate
 	pending  *Switch // whose gap is not over yet
 }
 
@@ -128,6 +133,7 @@ func (o *Origin) monitorLocked(path string, n *name) {
 		f.unused = o.now
 	}
 	if !f.used() {
+		f.began = o.now
 		f.ask(o.now)
 	}
 	f.over, f.lone, f.idle = over, lone, idle
@@ -166,7 +172,7 @@ func (f *flow) overdue(p progress, now time.Time) (main time.Duration) {
 
 // due returns when to take the next sample; zero = there is nothing to monitor.
 func (m *monitor) due() time.Time {
-	if len(m.flows)+len(m.orphans) == 0 {
+	if len(m.flows)+len(m.orphans)+len(m.links) == 0 {
 		return time.Time{}
 	}
 	return m.sampled.Add(sampleEvery)
@@ -184,11 +190,11 @@ type sample struct {
 // sample measures all flows if that is due, and acts on the result. Tracks are read without the
 // origin's lock.
 func (o *Origin) sample(now time.Time) {
-	samples, orphans := o.beginSamples(now)
-	o.sampleOrphans(now, orphans)
-	if len(samples) == 0 {
+	samples, orphans, due := o.beginSamples(now)
+	if !due {
 		return
 	}
+	o.sampleOrphans(now, orphans)
 	for i := range samples {
 		if s := &samples[i]; s.b != nil {
 			s.progress = s.b.sample(sampleEvery, s.forgive) // a stall of this process is no fault of the route
@@ -197,6 +203,11 @@ func (o *Origin) sample(now time.Time) {
 	var over []Switch
 	var report func(Switch)
 	o.update(now, func(now time.Time) (changes []route.Change) {
+		for _, s := range samples {
+			o.monitor.addBitrate(s, now)
+			o.addLoadLocked(s, now)
+		}
+		changes = o.estimateLocked(now)
 		for _, s := range samples {
 			changes = append(changes, o.overdueLocked(s, now)...)
 			changes = append(changes, o.judgeLocked(s, now)...)
@@ -207,7 +218,7 @@ func (o *Origin) sample(now time.Time) {
 		o.monitor.prune(now)
 		clear(samples)
 		o.monitor.samples, report = samples[:0], o.monitor.onSwitch
-		return append(changes, o.rateLocked(now)...)
+		return append(changes, o.rateLocked(now, len(samples) > 0 && len(o.monitor.flows) == 0)...)
 	})
 	for _, s := range over {
 		if report != nil {
@@ -228,12 +239,12 @@ func (m *monitor) prune(now time.Time) {
 }
 
 // beginSamples lists the flows, sorted, and the orphans, if a sample is due.
-func (o *Origin) beginSamples(now time.Time) (samples []sample, orphans []*Broadcast) {
+func (o *Origin) beginSamples(now time.Time) (samples []sample, orphans []*Broadcast, due bool) {
 	o.mu.Lock()
 	defer o.mu.Unlock()
 	m := &o.monitor
-	if due := m.due(); due.IsZero() || now.Before(due) {
-		return nil, nil
+	if at := m.due(); at.IsZero() || now.Before(at) {
+		return nil, nil, false
 	}
 	m.sampled = now
 	if m.added { // a stable sort is quick on a list that is nearly in order
@@ -248,7 +259,7 @@ func (o *Origin) beginSamples(now time.Time) (samples []sample, orphans []*Broad
 		s.forgive, f.forgive = f.forgive, false
 		samples = append(samples, s)
 	}
-	return samples, slices.Collect(maps.Keys(m.orphans))
+	return samples, slices.Collect(maps.Keys(m.orphans)), true
 }
 
 // overdueLocked has the link of a flow probed closely while its frames are overdue, since that alone does not tell a
@@ -273,19 +284,35 @@ func (o *Origin) overdueLocked(s sample, now time.Time) []route.Change {
 	changes := o.table.Starved(now, s.path, starved)
 	if starved && f.behind && !o.monitor.trusting {
 		changes = append(changes, o.table.FallenBehind(now, s.path)...)
+		changes = append(changes, o.tryOtherRouteLocked(s, now)...)
 	}
 	return changes
 }
 
-// judgeLocked leaves a route that is too slow, or delivers nothing.
+// tryOtherRouteLocked is called while the main track of a flow is overdue. If our relays probe every link of its route,
+// silence is a pause of the publisher. Otherwise a link may have failed where nobody notices, so the route counts as too
+// slow. So does the one that replaces it if it is just as silent, which brings the broadcast back.
+func (o *Origin) tryOtherRouteLocked(s sample, now time.Time) []route.Change {
+	f, from := s.f, s.f.over[0]
+	stopped := !s.advanced && now.Sub(f.advanced) >= starvedAfter && now.Sub(f.switched) >= joinTimeout
+	unprobed := from.Relays() && o.supplyLocked(s.path, from).foreign
+	if !stopped || from.load.full(now) || !unprobed && !f.tried.After(f.advanced) {
+		return nil
+	}
+	f.tried = now
+	return o.table.TooSlow(now, s.path)
+}
+
+// judgeLocked leaves a route that delivers nothing, or is too slow for this broadcast alone. If the link is full,
+// estimateLocked decides what leaves.
 func (o *Origin) judgeLocked(s sample, now time.Time) []route.Change {
 	f := s.f
-	f.bytes += s.bytes
 	if len(f.over) == 0 || f.forgive || o.monitor.trusting {
 		return nil
 	}
 	from := f.over[0]
-	slow := s.stalled || s.lag > maxLag+2*time.Duration(from.rtt.Load())
+	shared := from.load.estimator.Congested(now) || from.Shared() && now.Sub(f.switched) < catchUpTime
+	slow := s.stalled || s.lag > maxLag+from.recoveryTime() && !shared
 	if !slow || now.Sub(from.slowAt) < slowEvery {
 		return nil
 	}
@@ -295,35 +322,6 @@ func (o *Origin) judgeLocked(s sample, now time.Time) []route.Change {
 		from.slowAt = now
 	}
 	return changes
-}
-
-// overhead is what packet headers add to the payload, in percent.
-const overhead = 5
-
-// rateLocked tells the table the rates if that is due, or the last flow has ended. A rate rises at
-// once and falls slowly, because a link that is too full delivers less than a broadcast needs. The
-// first period does not count: it begins with a burst from the cache.
-func (o *Origin) rateLocked(now time.Time) []route.Change {
-	m := &o.monitor
-	period := now.Sub(m.rated)
-	if period < rateEvery && len(m.flows) > 0 {
-		return nil
-	}
-	m.rated = now
-	rates := make(map[string]uint64, len(m.flows))
-	for path, f := range m.flows {
-		if f.whole {
-			measured := uint64(float64(f.bytes) * 8 * (100 + overhead) / 100 / period.Seconds())
-			f.rate = max(measured, f.rate-f.rate/16)
-			rates[path] = f.rate
-		}
-		f.bytes, f.whole = 0, f.pending == nil
-		if n := o.names[path]; n != nil && n.second.source != nil {
-			b, second := n.b, n.second.source
-			o.moves = append(o.moves, func() { b.protect(second) })
-		}
-	}
-	return o.table.SetRates(now, rates)
 }
 
 // use counts the flows that are pulled from the neighbour.

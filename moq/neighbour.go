@@ -23,6 +23,10 @@ type Neighbour struct {
 	lateAt  atomic.Int64 // see Overdue; Unix nanoseconds
 	onUse   func()       // guarded by o.mu
 	slowAt  time.Time    // when a broadcast last left it because it was too slow; guarded by o.mu
+
+	strainedAt atomic.Int64  // see NoteProbe; Unix nanoseconds
+	wireBytes  atomic.Uint64 // see NoteProbe; since the last sample
+	load       linkLoad
 }
 
 // Join adds a connection.
@@ -42,7 +46,10 @@ func (o *Origin) join(peer func(n uint64) route.Peer) *Neighbour {
 // SetLink updates the link, and with it the price of its routes.
 func (n *Neighbour) SetLink(now time.Time, l route.Link) {
 	n.trusted.Store(l.Trusted)
-	n.o.update(now, func(now time.Time) []route.Change { return n.o.table.SetLink(now, n.id, l) })
+	n.o.update(now, func(now time.Time) []route.Change {
+		n.load.stated = l
+		return n.o.table.SetLink(now, n.id, n.load.link())
+	})
 }
 
 // Announce adds a broadcast of the peer or changes its route, which does not affect subscriptions.
@@ -61,12 +68,17 @@ func (n *Neighbour) Relays() bool { return n.relay.Load() }
 
 func (n *Neighbour) learn(now time.Time, path string, s supply, r route.Route) {
 	s.peer, s.from = n.id, n
+	s.surcharged = max(r.Warm, r.Cold) >= route.SurchargeFull
+	s.foreign = r.Metrics == nil || r.Metrics.Partial
 	n.o.update(now, func(now time.Time) []route.Change {
 		known := n.o.names[path]
 		if known == nil {
 			known = new(name)
 			n.o.names[path] = known
 			n.o.paths.add(path)
+		}
+		if s.surcharged {
+			n.noteSurchargeLocked(path)
 		}
 		known.drop(n.id)
 		known.supplies = append(known.supplies, s)

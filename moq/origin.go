@@ -67,6 +67,9 @@ type supply struct {
 	from   *Neighbour
 	source Source
 	own    *Broadcast
+
+	surcharged bool // the price tells of trouble before the neighbour
+	foreign    bool // the route has crossed a link without our metrics
 }
 
 func (n *name) supply(p route.Peer) (s supply, ok bool) {

@@ -5,6 +5,8 @@ import "time"
 // progress is how much of a track or broadcast has arrived between two samples.
 type progress struct {
 	bytes    uint64
+	encoded  uint64        // the bitrate by timestamps, see encodedRate
+	covered  uint64        // the bytes of the tracks that have such a bitrate
 	advanced bool          // readers that keep the order of frames got further
 	lag      time.Duration // see meter.take
 	overdue  time.Duration // see meter.follow
@@ -15,14 +17,47 @@ type progress struct {
 	// broadcast is fine, as a microphone does that is muted.
 	mainBytes   uint64
 	mainOverdue time.Duration
+
+	// The largest track is the one that has brought the most bytes, steady or not. A full link delays it first.
+	largestBytes uint64
+	delay        time.Duration // see meter.delay
+
+	sources [feedEnded]sourceBytes // during a hand-over, the bytes cross different links
+}
+
+// sourceBytes is what one source has delivered.
+type sourceBytes struct {
+	source Source
+	bytes  uint64
+}
+
+// takeBytes moves the count of a feed, which can be nil, to its source.
+func (p *progress) takeBytes(f *feed) {
+	if f == nil || f.bytes == 0 {
+		return
+	}
+	for i, s := range p.sources {
+		if s.source == nil || s.source == f.source {
+			p.sources[i] = sourceBytes{f.source, s.bytes + f.bytes}
+			f.bytes = 0
+			return
+		}
+	}
 }
 
 // add includes the progress of a track in that of its broadcast.
 func (p *progress) add(track progress) {
 	p.bytes += track.bytes
+	if track.encoded > 0 {
+		p.encoded += track.encoded
+		p.covered += track.bytes
+	}
 	p.advanced, p.stalled = p.advanced || track.advanced, p.stalled || track.stalled
 	p.pending = p.pending || track.pending
 	p.lag, p.overdue = max(p.lag, track.lag), max(p.overdue, track.overdue)
+	if track.largestBytes > p.largestBytes {
+		p.largestBytes, p.delay = track.largestBytes, track.delay
+	}
 	if track.mainBytes > p.mainBytes {
 		p.mainBytes, p.mainOverdue = track.mainBytes, track.overdue
 	}
@@ -32,6 +67,8 @@ const (
 	// realTime is the share of real time, in percent, that timestamps have to keep. The rest allows
 	// for clocks that drift.
 	realTime = 90
+	// nearRealTime is the same for the delay, which has to show a link that is only a little too narrow.
+	nearRealTime = 98
 	// pause is how long no data has to arrive until the publisher is thought to have paused. Shorter
 	// silences are those of a link that loses packets.
 	pause = time.Second
@@ -49,6 +86,9 @@ type meter struct {
 	lag     time.Duration // how far reached has fallen behind real time, pauses aside
 	steady  bool          // frames have followed each other without a pause
 	overdue time.Duration // like lag, but pauses count
+	delay   time.Duration // like lag, but by nearRealTime
+	cutOff  bool          // the last data ended within a frame, so the silence since then is no pause of the publisher
+	encoded encodedRate
 }
 
 // follow adds a sample, before take does. It returns how overdue the frames of a steady track are.
@@ -60,6 +100,10 @@ func (m *meter) follow(elapsed time.Duration, reached, timescale uint64) time.Du
 	m.overdue = max(0, m.overdue+elapsed*realTime/100-m.played(reached, timescale, elapsed))
 	return m.overdue
 }
+
+// paused reports whether the publisher seems to have paused. On a link that is shared by many flows, each can wait for
+// seconds until its next turn.
+func (m *meter) paused() bool { return m.waited > pause && (!m.cutOff || m.waited > longestOverdue) }
 
 // played returns the media time since the last sample that found data. Timestamps go back when frames are reordered
 // for decoding, or a missing group arrives; no more than back of that counts.
@@ -76,10 +120,14 @@ func (m *meter) take(elapsed time.Duration, reached, timescale uint64) (lag time
 		return 0
 	}
 	before := m.lag
-	if m.known && m.waited <= pause {
-		m.lag = max(0, m.lag+m.waited*realTime/100-m.played(reached, timescale, m.waited))
-	} else {
+	played := m.played(reached, timescale, m.waited)
+	m.lag = max(0, m.lag+m.waited*realTime/100-played)
+	m.delay = max(0, m.delay+m.waited*nearRealTime/100-played)
+	if !m.known || m.waited > pause {
 		m.lag = 0
+	}
+	if !m.known || m.paused() {
+		m.delay = 0
 	}
 	m.bytes, m.waited, m.known, m.reached = 0, 0, true, reached
 	if m.lag < before {
@@ -105,9 +153,12 @@ func (b *Broadcast) sampleTracks(elapsed time.Duration, forgive bool) (p progres
 	for _, t := range b.tracks {
 		t.mu.Lock()
 		if forgive {
-			t.meter.lag = 0
+			t.meter.lag, t.meter.delay = 0, 0
 		}
 		one := t.sampleLocked(elapsed)
+		for _, f := range t.feeds.in {
+			p.takeBytes(f)
+		}
 		one.stalled = t.feeds.advance(elapsed, one.bytes > 0) && !t.IsReplay()
 		if t.feeds.retryDue(elapsed) {
 			stranded = append(stranded, t)
@@ -133,8 +184,17 @@ func (t *Track) sampleLocked(elapsed time.Duration) progress {
 	overdue := m.follow(elapsed, reached, t.info.Timescale)
 	if lag := m.take(elapsed, reached, t.info.Timescale); reached > 0 && !t.IsReplay() {
 		p.lag, p.overdue = lag, overdue
+		p.encoded = m.encoded.take(t.info.Timescale)
+		if !m.paused() {
+			p.delay = m.delay
+		}
+		if !m.paused() && m.cutOff {
+			p.delay += m.waited
+		}
 	}
+	m.cutOff = t.edgeLocked().pending > 0
 	m.total += p.bytes
+	p.largestBytes = m.total
 	if m.steady {
 		p.mainBytes = m.total
 	}

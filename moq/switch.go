@@ -55,7 +55,7 @@ func (o *Origin) followRouteLocked(path string, to route.Choice, switched bool) 
 		return
 	}
 	if switched {
-		f.forgive, f.whole = true, false
+		f.switched, f.forgive, f.bitrate.whole = o.now, true, false
 		if len(f.hops) == 0 || f.hops[0] != to.Publisher() {
 			f.late = time.Time{}
 		}

@@ -8,6 +8,8 @@ import (
 )
 
 // FullPrice is added to a measured cost while the link is full: as much as a detour of 250 ms.
+//
+// Deprecated: relays measure the capacity of every link, and no longer add this.
 const FullPrice = 50
 
 const (
@@ -23,6 +25,8 @@ const (
 )
 
 // Traffic is what a link has carried, and what it can.
+//
+// Deprecated: see [Load].
 type Traffic struct {
 	Received, Sent uint64 // bytes since the session began
 	Capacity       uint64 // towards us in bit/s, as the peer estimates it; 0 = unknown
@@ -33,6 +37,8 @@ type Traffic struct {
 //
 // A link that was left because it was full looks empty. So it is held down for a minute, and twice as long each time
 // that it is full again within an hour, up to 16 min. The zero value is ready; it serves all sessions of a link.
+//
+// Deprecated: relays measure the capacity of every link, and no longer use this.
 type Load struct {
 	last      Traffic
 	at        time.Time // of last

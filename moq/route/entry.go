@@ -35,6 +35,8 @@ type entry struct {
 	second           *link   // of the route that is pulled besides the serving one; nil: none
 	rate             uint64  // bit/s; 0 = unknown
 	booked           []*link // links with a capacity that have admitted it
+	refused          instant // since when it has been pulled over a link that has not admitted it; 0 = it is not
+	reserved         instant // until when it stays admitted without readers; 0 = it does not
 
 	due  instant // the earliest of all deadlines
 	slot int     // position in the agenda, counted from 1

@@ -122,7 +122,7 @@ func (r *received) candidate(s State, why Reason) Candidate {
 	c := Candidate{Peer: r.link.peer, Link: r.link.Link, Hops: r.chain.hops, State: s, Rule: why}
 	c.ReceivedWarm, c.ReceivedCold = r.offered()
 	c.Warm, c.Cold = r.cost()
-	c.Price, c.Surcharge = r.link.price(), r.own.surcharge()
+	c.Price, c.Surcharge = r.link.price(), r.surcharge()
 	c.Health = [...]Health{troubleSuspect: Suspect, troubleDown: Down}[r.trouble()]
 	if !c.Peer.IsLocal() {
 		c.PriceFrom = r.link.priceFrom()

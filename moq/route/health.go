@@ -61,7 +61,7 @@ func troubleIn(cold uint64) trouble {
 }
 
 // trouble returns the worst trouble on the whole way, as far as the prices tell.
-func (r *received) trouble() trouble { return max(r.own, r.upstreamTrouble()) }
+func (r *received) trouble() trouble { return max(r.health.trouble(), r.upstreamTrouble()) }
 
 // upstreamTrouble is the same up to the neighbour.
 func (r *received) upstreamTrouble() trouble {
@@ -72,42 +72,35 @@ func (r *received) upstreamTrouble() trouble {
 	return troubleIn(cold)
 }
 
-// unhealthy reports whether a link on the way has failed its probes, or the route is an uplink that was too slow.
-func (e *entry) unhealthy(r *received) bool {
-	return r.link.Health != Healthy || r.upstreamTrouble() >= troubleSuspect || r.direct() && e.avoided(r, tooSlow)
-}
-
-// assess notes the trouble of each route's own link, and reports whether any has changed. Bad health
-// counts for carried names, so that an alarm costs no time for all the others. A name keeps the
-// surcharge after its viewers have left, or they would come back.
-func (e *entry) assess() (changed bool) {
+// assess updates the health of all routes, and reports whether a surcharge has changed.
+func (e *entry) assess(now instant) (changed bool) {
 	e.sought = e.hearsOfOutage()
+	retry := e.retryStarved.past(now)
+	if retry {
+		e.retryStarved = 0
+	}
 	for i := range e.routes {
-		r := &e.routes[i]
-		k, own := r.link, noTrouble
-		r.starved = r.starved && e.unhealthy(r)
-		switch {
-		case r.starved && r.upstreamTrouble() < troubleDown:
-			own = troubleDown
-		case k.Health != Healthy && (e.needed() || r.own >= troubleSuspect):
-			own = troubleSuspect
-			if k.Health == Down {
-				own = troubleDown
-			}
-		case !k.fits(e):
-			own = troubleFull
+		r, media := &e.routes[i], noNews
+		if retry && !e.serves(r) {
+			media = mediaMayFlow
 		}
-		wasSuspect := k.Health == Suspect || r.own == troubleSuspect
-		r.narrow = k.Health != Healthy && (r.narrow || own == troubleDown && wasSuspect)
-		if own != r.own {
-			r.own, changed = own, true
-			k.surcharged.put(e, own >= troubleSuspect)
-		}
-		if own == troubleFull && e.rate > 0 {
-			k.surcharged.put(e, true)
-		}
+		changed = e.observe(r, media, now) || changed
 	}
 	return changed
+}
+
+// observe is the only place where the health of a route changes. It reports whether the surcharge has.
+func (e *entry) observe(r *received, media mediaEvent, now instant) (changed bool) {
+	before := r.health
+	r.health = before.next(observation{
+		link: r.link.Health, upstream: r.upstreamTrouble(), slowUplink: e.avoided(r, tooSlow) && r.direct(),
+		needed: e.needed(), fits: e.fits(r, now), media: media,
+	})
+	if r.health == before && !r.health.full {
+		return false
+	}
+	r.link.surcharged.put(e, r.health.condition != trusted || r.health.full && e.rate > 0)
+	return r.health.surcharge() != before.surcharge()
 }
 
 // Ask records whether a request for a name waits for its answer. The health of links then counts as if the name were
@@ -148,28 +141,19 @@ func (t *Table) Starved(now time.Time, name string, on bool) []Change {
 	if e == nil {
 		return nil
 	}
-	r := e.current()
-	if r == nil || r.starved == on || !e.unhealthy(r) {
+	at, media := t.epoch.at(now), mediaMayFlow
+	if on {
+		media = mediaStopped
+	}
+	if r := e.current(); r == nil || !e.observe(r, media, at) {
 		return nil
 	}
-	r.starved = on
-	return t.review(nil, e, t.epoch.at(now), false)
+	return t.review(nil, e, at, true)
 }
 
 // starvedFor is how long a route stays starved after it was left, since nothing shows when it would deliver again.
 // That is enough for a standby to take over if the other routes starve as well.
 const starvedFor = 2 * time.Second
-
-func (e *entry) expireStarved(now instant) {
-	if !e.retryStarved.past(now) {
-		return
-	}
-	e.retryStarved = 0
-	for i := range e.routes {
-		r := &e.routes[i]
-		r.starved = r.starved && e.serves(r)
-	}
-}
 
 // HasRelays reports whether any neighbour is a relay.
 func (t *Table) HasRelays() bool { return len(t.relays) > 0 }
@@ -193,7 +177,7 @@ func (s *entrySet) put(e *entry, in bool) {
 func (t *Table) affected(k *link) []*entry {
 	names := slices.Collect(maps.Keys(k.surcharged))
 	for e := range t.carried {
-		if r := e.from(k.peer); r != nil && r.own < troubleSuspect {
+		if r := e.from(k.peer); r != nil && r.health.condition == trusted {
 			names = append(names, e)
 		}
 	}

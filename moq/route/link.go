@@ -86,6 +86,11 @@ func (l Link) price() uint64 {
 	return 1
 }
 
+func (l Link) differsOnlyInCapacity(o Link) bool {
+	l.Capacity = o.Capacity
+	return l == o
+}
+
 // priceFrom returns whose price that is.
 func (l Link) priceFrom() string {
 	switch {

@@ -77,12 +77,12 @@ func (e *entry) followPublisher(current *received, now instant) {
 	e.loyalty.note(e.trouble(current), now)
 }
 
-// avoidNarrow marks the narrow uplink of a publisher that was given up as slow. It passes its probes as soon as it
-// carries nothing, and each attempt to return would freeze all viewers.
+// avoidNarrow marks the uplink of a publisher as slow if that was given up again during its probation. A narrow uplink
+// passes its probes as soon as it carries nothing, and each attempt to return would freeze all viewers.
 func (e *entry) avoidNarrow(now instant) {
 	for i := range e.routes {
 		r := &e.routes[i]
-		narrow := r.narrow || now < e.loyalty.from && r.link.Health == Suspect
+		narrow := now < e.loyalty.from && r.link.Health == Suspect
 		if narrow && r.direct() && r.chain.publisher() == e.loyalty.publisher && !e.avoided(r, tooSlow) {
 			e.avoid(r.neighbour(), tooSlow, now)
 		}
@@ -102,6 +102,6 @@ func (t *Table) FallenBehind(now time.Time, name string) []Change {
 		return nil
 	}
 	e.avoid(r.neighbour(), tooSlow, at)
-	r.starved = true
+	e.observe(r, mediaStopped, at)
 	return t.review(nil, e, at, true)
 }

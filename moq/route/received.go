@@ -11,12 +11,10 @@ type received struct {
 	arrival    uint64   // counter over the whole table: higher is newer
 	at         int32    // index in link.entries
 	refused    State    // Looped or TooLong; else Standby
-	own        trouble  // of its link, for this name
+	health     routeHealth
 	presence   presence // as of the last review
 	grade      grade    // the same
 	hasMetrics bool
-	starved    bool // see Table.Starved
-	narrow     bool // it has gone down while its link was suspect, unlike one that is cut; until the link is healthy
 }
 
 // offered returns the price up to the neighbour, as far as the protocol tells.
@@ -46,7 +44,15 @@ func (r *received) addLink(cost uint64) uint64 {
 	return add(cost, r.linkCost())
 }
 
-func (r *received) linkCost() uint64 { return add(r.link.price(), r.own.surcharge()) }
+func (r *received) linkCost() uint64 { return add(r.link.price(), r.surcharge()) }
+
+// surcharge returns that of the last link. A route pays only once for being full, since twice would read as suspect.
+func (r *received) surcharge() uint64 {
+	if r.health.trouble() == troubleFull && r.upstreamTrouble() == troubleFull {
+		return 0
+	}
+	return r.health.surcharge()
+}
 
 // leaving reports whether a relay on the route has sent GOAWAY, which gives it the highest cost.
 func (r *received) leaving() bool {

@@ -61,7 +61,9 @@ func (t *Table) TooSlow(now time.Time, name string) []Change {
 	switch {
 	case current == nil, excused, e.avoided(current, tooSlow):
 		return nil
-	case e.best(func(r *received) bool { return r.joins(current) && r.presence == there }) != nil:
+	case e.best(func(r *received) bool {
+		return r.joins(current) && r.presence == there && r.trouble() <= current.trouble()
+	}) != nil:
 		e.avoid(current.neighbour(), tooSlow, at)
 	case e.best(func(r *received) bool { return r.joins(current) && e.avoided(r, tooSlow) }) != nil:
 		e.silences = slices.DeleteFunc(e.silences, func(d silence) bool { return d.how == tooSlow })

@@ -52,6 +52,7 @@ type Table struct {
 	backlog   []*entry // names that wait to be reviewed, the next ones last
 	carried   entrySet // names that are pulled through us, asked for or sought
 	limited   []*link  // links with a capacity
+	balanceAt instant  // when the next reservation on one of those ends
 	unhealthy map[*link]struct{}
 	arrivals  uint64
 	hops      []uint64 // buffer for building lists
@@ -83,6 +84,9 @@ func (t *Table) SetLink(now time.Time, p Peer, l Link) []Change {
 		return nil
 	case k.Link == l || k.gone:
 		return nil
+	}
+	if l.Capacity > 0 && l.differsOnlyInCapacity(k.Link) {
+		return t.setCapacity(k, l.Capacity, at)
 	}
 	k.Health = l.Health
 	if t.listHealth(k); k.Link == l {
@@ -167,8 +171,7 @@ func (t *Table) put(e *entry, k *link, r received) bool {
 		k.entries = append(k.entries, e)
 		return true
 	}
-	r.arrival, r.at, r.own, r.presence, r.grade = old.arrival, old.at, old.own, old.presence, old.grade
-	r.starved, r.narrow = old.starved, old.narrow
+	r.arrival, r.at, r.health, r.presence, r.grade = old.arrival, old.at, old.health, old.presence, old.grade
 	if r.stated.Equal(old.stated) {
 		r.stated = old.stated
 	}
@@ -275,6 +278,9 @@ func (t *Table) Feed(now time.Time, name string, p Peer, on bool) []Change {
 func (t *Table) Advance(now time.Time) []Change {
 	at := t.epoch.at(now)
 	changes := t.reviewBacklog(nil, at)
+	if t.balanceAt.past(at) {
+		changes = t.balanceAll(changes, at)
+	}
 	for n := 0; t.agenda.next().past(at) && (t.cfg.Batch == 0 || n < t.cfg.Batch); n++ {
 		changes = t.review(changes, t.agenda[0], at, false)
 	}
@@ -286,26 +292,26 @@ func (t *Table) Next() time.Time {
 	if len(t.backlog) > 0 {
 		return t.epoch.time(t.epoch.last)
 	}
-	return t.epoch.time(t.agenda.next())
+	return t.epoch.time(sooner(t.agenda.next(), t.balanceAt))
 }
 
 // review decides about a name and appends its changes. touched: its routes have changed.
 func (t *Table) review(changes []Change, e *entry, at instant, touched bool) []Change {
 	serving, shown, delayed := e.serving, e.shown, e.former
 	touched = t.expire(e, at) || touched
-	touched = e.assess() || touched
+	touched = e.assess(at) || touched
 	t.choose(e, at)
 	if !serving.equal(e.serving) {
 		e.skip(serving)
 	}
 	if serving.peer != e.serving.peer {
 		e.cause = e.causeToLeave(serving.peer)
-		if left := e.from(serving.peer); left != nil && left.starved {
+		if left := e.from(serving.peer); left != nil && left.health.condition == starved {
 			e.retryStarved = at.add(starvedFor)
 		}
 	}
 	touched = e.chooseSecond() || touched
-	e.book()
+	e.book(at)
 	if e.listed != e.needed() {
 		e.listed = e.needed()
 		t.carried.put(e, e.listed)
@@ -333,7 +339,6 @@ func (t *Table) expire(e *entry, at instant) (any bool) {
 	e.carry.expire(at)
 	e.viewed.expire(at)
 	e.flaps.expire(at)
-	e.expireStarved(at)
 	any = e.holdDown.expire(at) || any
 	any = e.retrySilent(at) || any
 	return e.expireWithdrawals(at) || any

@@ -32,6 +32,9 @@ type Link struct {
 	SendRate  uint64   `json:"send_rate_bps,omitempty"` // estimated capacity of the path to the peer; 0 = unknown
 	Sent      uint64   `json:"bytes_sent,omitempty"`
 	Received  uint64   `json:"bytes_received,omitempty"`
+
+	// MeasuredCapacity is how much we can pull over the link, if it has recently been full.
+	MeasuredCapacity uint64 `json:"measured_capacity_bps,omitempty"`
 }
 
 // Up reports whether the link has a session.
@@ -60,6 +63,14 @@ func linkOf(s cluster.LinkStatus) Link {
 	}
 	l.Loss, l.LossOf = mediaLoss(s.Stats)
 	return l
+}
+
+// addCapacities sets the measured capacities of links.
+func addCapacities(links []Link, byHopID map[uint64]uint64) {
+	for i := range links {
+		id, _ := strconv.ParseUint(links[i].HopID, 10, 64) // an unknown one has no capacity
+		links[i].MeasuredCapacity = byHopID[id]
+	}
 }
 
 // mediaLoss returns the loss of the direction that carries the media, and which one that is.

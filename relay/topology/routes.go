@@ -106,6 +106,7 @@ type Hop struct {
 // of names.
 func Describe(r Relay, q Query) Routes {
 	d := Routes{Node: r.Node, OriginID: hopID(r.Origin.ID()), Links: linksOf(r.Links), Prefix: q.Prefix, Routes: []Route{}, at: r.At, status: r.Status}
+	addCapacities(d.Links, r.Origin.MeasuredCapacities())
 	named := hopNames(r)
 	names := r.Origin.Paths(q.Prefix, moq.Reader{Hidden: true})
 	d.Total, d.Truncated = len(names), len(names) > q.Limit

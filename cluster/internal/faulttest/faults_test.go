@@ -21,7 +21,7 @@ import (
 
 // See docs/internals/simulator.md.
 var (
-	seedsFlag  = flag.String("seeds", "", "seeds for TestRandomFaults, such as 7,100-199")
+	seedsFlag  = flag.String("seeds", "", "seeds for the random tests, such as 7,100-199")
 	scriptFlag = flag.String("script", "", "a script for TestScripts, in place of those in testdata")
 	withFlag   = flag.String("with", "", "steps to add to each script")
 	traceFlag  = flag.Bool("steps", false, "trace steps, route changes and gaps, and all routes at a failure")
@@ -43,6 +43,9 @@ func judge(t *testing.T, text string) simmesh.Verdict {
 	t.Log(script)
 	v := simmesh.Judge(t, script, opts)
 	t.Logf("%d frames, longest gap %v", v.Frames, v.Gap.Round(time.Millisecond))
+	if v.Due > 0 {
+		t.Logf("on full links %.2f %% of the frames in time, %d switches", 100*float64(v.InTime)/float64(v.Due), v.Switches)
+	}
 	if v.Failures[opts.Until] != "" {
 		t.Error("shrunk:", simscript.Shrink(script, func(s simscript.Script) bool {
 			return simmesh.Judge(t, s, simmesh.Options{Until: opts.Until}).Failures[opts.Until] != ""
@@ -70,7 +73,16 @@ func TestScripts(t *testing.T) {
 		mustPass(t, *scriptFlag)
 		return
 	}
-	files, err := filepath.Glob("testdata/scripts/*.txt")
+	mustPassAll(t, "testdata/scripts")
+}
+
+func TestLongScripts(t *testing.T) {
+	testtool.LongOnly(t)
+	mustPassAll(t, "testdata/long")
+}
+
+func mustPassAll(t *testing.T, folder string) {
+	files, err := filepath.Glob(filepath.Join(folder, "*.txt"))
 	if err != nil || len(files) == 0 {
 		t.Fatalf("no scripts: %v", err)
 	}
@@ -85,8 +97,17 @@ func TestScripts(t *testing.T) {
 	}
 }
 
-// No seed may break an invariant, and one in a hundred may end too expensive.
 func TestRandomFaults(t *testing.T) {
+	judgeSeeds(t, simscript.Random, seeds(t, "0-1", "0-35", "0-1999"))
+}
+
+func TestRandomLoad(t *testing.T) {
+	testtool.Slow(t)
+	judgeSeeds(t, simscript.RandomLoad, seeds(t, "0", "1-2", "0-99"))
+}
+
+// judgeSeeds runs random scripts. No seed may break an invariant, and one in a hundred may end too expensive.
+func judgeSeeds(t *testing.T, generate func(seed uint64) simscript.Script, seeds []uint64) {
 	testtool.SlowWithRace(t)
 	var (
 		mu           sync.Mutex // guards what follows
@@ -103,12 +124,12 @@ func TestRandomFaults(t *testing.T) {
 			t.Errorf("at most %d may end too expensive", allowed)
 		}
 	})
-	for _, seed := range faultSeeds(t) {
+	for _, seed := range seeds {
 		t.Run(fmt.Sprint(seed), func(t *testing.T) {
 			if !testtool.Race { // see simlink.OneCPU
 				t.Parallel()
 			}
-			v := judge(t, simscript.Random(seed).String())
+			v := judge(t, generate(seed).String())
 			t.Logf("\n%v", v.Failures)
 			mu.Lock()
 			defer mu.Unlock()
@@ -124,12 +145,13 @@ func TestRandomFaults(t *testing.T) {
 	}
 }
 
-func faultSeeds(t *testing.T) (seeds []uint64) {
-	ranges := "0-35"
+// seeds returns those of the flag, or else of the tier.
+func seeds(t *testing.T, short, full, long string) (seeds []uint64) {
+	ranges := full
 	if testing.Short() {
-		ranges = "0-1"
+		ranges = short
 	} else if testtool.Long && !testtool.Race {
-		ranges = "0-1999"
+		ranges = long
 	}
 	for r := range strings.SplitSeq(cmp.Or(*seedsFlag, ranges), ",") {
 		from, to, _ := strings.Cut(r, "-")

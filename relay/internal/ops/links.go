@@ -14,11 +14,14 @@ var (
 	linkPriceDesc    = series("link_price", "Price of pulling over the link; the highest if there are several.", "direction", "peer")
 	linkRTTDesc      = series("link_rtt_seconds", "Round trip time of the link; the highest if there are several. 0 = none is up.", "direction", "peer")
 	linkRateDesc     = series("link_send_rate_bytes", "Estimated capacity of the path to the peer, in bytes per second; the lowest if there are several links. 0 = unknown.", "direction", "peer")
+	linkCapacityDesc = series("link_measured_capacity_bytes", "What the link is thought to carry towards this relay, in bytes per second; the lowest if there are several links. 0 = it has not been full lately.", "direction", "peer")
 	linkDialsDesc    = series("link_dials_total", "Attempts to reach the peer.", "direction", "peer")
 	linkSentDesc     = series("link_sent_bytes_total", "Bytes sent on the wire, updated at each scrape.", "direction", "peer")
 	linkReceivedDesc = series("link_received_bytes_total", "Bytes received on the wire, updated at each scrape.", "direction", "peer")
 	linkPacketsDesc  = series("link_sent_packets_total", "Packets sent, updated at each scrape.", "direction", "peer")
 	linkLostDesc     = series("link_lost_packets_total", "Sent packets that were lost.", "direction", "peer")
+
+	linkOverloadsDesc = series("link_overloads_total", "Times that a link from another relay was full, and its capacity was measured.")
 
 	clusterAloneDesc     = series("cluster_alone_seconds", "How long no link has been up; 0 while one is.")
 	clusterAdvertsDesc   = series("cluster_adverts_refused_total", "Refused announcements of other relays.", "reason")
@@ -59,9 +62,12 @@ func (c linkCollector) Describe(chan<- *prometheus.Desc) {}
 func (c linkCollector) Collect(ch chan<- prometheus.Metric) {
 	links := c.Cluster.Links()
 	collectStates(ch, links)
+	capacities := capacitiesByLabel(links, c.Origin.MeasuredCapacities())
 	for label, f := range c.totals.count(links) {
 		f.collect(ch, label)
+		ch <- gauge(linkCapacityDesc, float64(capacities[label])/8, cluster.Direction(label.inbound), label.peer)
 	}
+	ch <- counter(linkOverloadsDesc, c.Origin.LinkOverloads())
 	for _, s := range clusterCounts {
 		ch <- counter(s.desc, s.read(c.Links))
 	}

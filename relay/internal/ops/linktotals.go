@@ -137,10 +137,25 @@ func (f linkFigures) with(l cluster.LinkStatus) linkFigures {
 		f.up++
 	}
 	f.price, f.rtt = max(f.price, l.Price), max(f.rtt, l.Stats.RTT)
-	if rate := l.Stats.SendRate; f.rate == 0 || rate > 0 && rate < f.rate {
-		f.rate = rate
-	}
+	f.rate = lowestKnown(f.rate, l.Stats.SendRate)
 	return f
+}
+
+// capacitiesByLabel returns the lowest measured capacity of the links with each label.
+func capacitiesByLabel(links []cluster.LinkStatus, byHopID map[uint64]uint64) map[linkLabel]uint64 {
+	lowest := make(map[linkLabel]uint64)
+	for i, label := range peerLabels(links) {
+		lowest[label] = lowestKnown(lowest[label], byHopID[links[i].HopID])
+	}
+	return lowest
+}
+
+// lowestKnown returns the lower of two rates, of which 0 means unknown.
+func lowestKnown(a, b uint64) uint64 {
+	if a == 0 || b == 0 {
+		return max(a, b)
+	}
+	return min(a, b)
 }
 
 func (c linkCounts) plus(d linkCounts) linkCounts {

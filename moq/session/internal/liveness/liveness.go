@@ -20,11 +20,18 @@ const (
 	// maxDelay is how far the round trip can exceed its minimum, or double it if that is more, until
 	// the link is suspect. It has to do so for the time of silence.
 	maxDelay = 250 * time.Millisecond
+	// sheddingTime replaces that time on a shared link. If the link is merely full, shedding some of its broadcasts
+	// ends the delay by then, and the others need not leave.
+	sheddingTime = 8 * time.Second
 	// A link is choked, and so suspect, if media is overdue and it has lately lost chokedAfter packets, which may have
 	// held more than all that has arrived. Losses and bytes fade by lossFade in each interval, so to a third in a second.
 	chokedAfter = 2.5
 	lossFade    = 0.95
 	fullPacket  = 1200
+	// overshootTime is how long a shared link has to be choked. A sender that has just filled it loses a burst.
+	overshootTime = 3 * time.Second
+	// shortestQueue, or a tenth of the minimum if that is more, is the least rise of the round trip that is taken for a queue.
+	shortestQueue = 3 * time.Millisecond
 	// baselineEvery is how often the minimum of the round trip is found anew, since paths change.
 	baselineEvery = 5 * time.Minute
 
@@ -34,9 +41,6 @@ const (
 	calmLongest  = time.Minute
 	calmFactor   = 4
 	forgetAfter  = 2 * time.Minute
-	// calmAfterDelay is longer than calmShortest: a link that is too narrow looks well as soon as its
-	// broadcasts have left.
-	calmAfterDelay = 30 * time.Second
 )
 
 // Sample is what a connection knows at the end of an interval.
@@ -45,6 +49,7 @@ type Sample struct {
 	Deaf  bool          // we have sent a probe, and the peer has acknowledged nothing in the interval
 	RTT   time.Duration // smoothed; 0 = unknown
 
+	Shared  bool   // the link carries several broadcasts
 	Overdue bool   // media that comes over the link is
 	Missed  int64  // packets of the peer that were lost in the interval, less those that arrived after all
 	Bytes   uint64 // that have arrived in it
@@ -57,6 +62,7 @@ type Detector struct {
 	quiet   time.Duration // without a packet
 	deaf    time.Duration // without an acknowledgement
 	delayed time.Duration // with a round trip that is too long
+	choked  time.Duration // with more lost than delivered
 	calm    time.Duration // without a fault
 	needed  time.Duration // calm after which the link is trusted; 0 before the first fault
 	trusted time.Time     // when it last was
@@ -70,6 +76,11 @@ type Detector struct {
 // Health returns the last verdict.
 func (d *Detector) Health() route.Health { return d.health }
 
+// Strained reports whether a sample shows a queue or a loss, as a link does that is full.
+func (d *Detector) Strained(s Sample) bool {
+	return s.Missed > 0 || s.RTT > d.baseline+max(shortestQueue, d.baseline/10)
+}
+
 // Resume is called when probing begins again after a pause.
 func (d *Detector) Resume() { d.quiet, d.deaf, d.delayed, d.missed = 0, 0, 0, 0 }
 
@@ -80,14 +91,17 @@ func (d *Detector) Take(now time.Time, s Sample) route.Health {
 	d.deaf = lasts(d.deaf, s.Deaf)
 	d.delayed = lasts(d.delayed, s.RTT > d.baseline+max(maxDelay, d.baseline))
 	d.missed, d.bytes = max(0, d.missed*lossFade+float64(s.Missed)), d.bytes*lossFade+float64(s.Bytes)
-	choked := s.Overdue && d.missed >= chokedAfter && d.missed*fullPacket > d.bytes
+	d.choked = lasts(d.choked, s.Overdue && d.missed >= chokedAfter && d.missed*fullPacket > d.bytes)
+	maxDelayed, maxChoked := silence, Interval
+	if s.Shared && d.health == route.Healthy {
+		maxDelayed, maxChoked = sheddingTime, overshootTime
+	}
 	switch {
 	case d.quiet >= silence+d.baseline, d.deaf >= deafness+d.baseline:
 		d.fault(now, route.Down)
-	case d.delayed >= silence:
+	case d.delayed >= maxDelayed:
 		d.fault(now, route.Suspect)
-		d.needed = max(d.needed, calmAfterDelay)
-	case choked:
+	case d.choked >= maxChoked:
 		d.fault(now, route.Suspect)
 	case d.health != route.Healthy:
 		d.health, d.calm = route.Suspect, d.calm+Interval

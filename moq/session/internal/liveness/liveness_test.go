@@ -76,8 +76,22 @@ func TestDelay(t *testing.T) {
 	if got := l.until(route.Suspect, slow); got != 250*ms {
 		t.Errorf("suspect after %v, want 250ms", got)
 	}
-	if got := l.until(route.Healthy, slow); got < baselineEvery || got > 2*baselineEvery+calmAfterDelay {
+	if got := l.until(route.Healthy, slow); got < baselineEvery || got > 2*baselineEvery+calmShortest {
 		t.Errorf("trusted after %v, want 5 to 10 minutes", got)
+	}
+}
+
+// A full link that carries several broadcasts gets time to shed some of them.
+func TestSharedLinkMayShed(t *testing.T) {
+	for want, s := range map[time.Duration]Sample{
+		sheddingTime:  {Heard: true, Shared: true, RTT: 840 * ms},
+		overshootTime: {Heard: true, Shared: true, RTT: 40 * ms, Overdue: true, Missed: 5, Bytes: 60},
+	} {
+		var l link
+		l.Take(l.now, Sample{Heard: true, RTT: 40 * ms})
+		if got := l.until(route.Suspect, s); got != want || !l.Strained(s) {
+			t.Errorf("%+v: suspect after %v, want %v and strain", s, got, want)
+		}
 	}
 }
 

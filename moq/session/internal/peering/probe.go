@@ -21,6 +21,7 @@ type prober struct {
 
 // probeWhileUsed has the link of n probed whenever the origin asks for that.
 func (p *Peer) probeWhileUsed(n *moq.Neighbour) {
+	n.OnCapacity(p.reportCapacity)
 	var r *prober
 	n.OnUse(func() { // calls do not overlap
 		if r == nil {
@@ -71,6 +72,7 @@ func (r *prober) probe(ctx context.Context) bool {
 		sample := liveness.Sample{
 			Heard: stats.PacketsReceived != last.PacketsReceived, RTT: stats.RTT,
 			Deaf:    closely && stats.Acked != 0 && stats.Acked == last.Acked,
+			Shared:  r.n.Shared(),
 			Overdue: r.n.Overdue(time.Now()),
 			Missed:  int64(stats.PacketsMissed - last.PacketsMissed), Bytes: stats.BytesReceived - last.BytesReceived,
 		}
@@ -83,6 +85,7 @@ func (r *prober) probe(ctx context.Context) bool {
 		if before, health := r.detector.Health(), r.detector.Take(time.Now(), sample); health != before {
 			r.report(before, health)
 		}
+		r.n.NoteProbe(time.Now(), sample.Bytes, r.detector.Strained(sample))
 		timer.Reset(liveness.Interval)
 	}
 	return true
@@ -97,4 +100,16 @@ func (r *prober) report(before, health route.Health) {
 		r.p.Log.Info("link is healthy again")
 	}
 	r.p.Link.Change(func(l *route.Link) { l.Health = health })
+}
+
+// reportCapacity logs a change of the link's measured capacity.
+func (p *Peer) reportCapacity(before, after uint64) {
+	switch {
+	case after == 0:
+		p.Log.Info("link is no longer full")
+	case before == 0 || after < before:
+		p.Log.Warn("link is full; broadcasts that do not fit take other routes if they can", "capacity_bps", after)
+	default:
+		p.Log.Debug("link is tried with more broadcasts", "capacity_bps", after)
+	}
 }

@@ -1,0 +1,264 @@
+// Package capacity measures how much a link between relays can carry. When its broadcasts lag, what the link delivers
+// becomes its capacity, and the routing table sheds what does not fit. The capacity is then raised in steps until it
+// no longer matters.
+//
+// The package has no clock: the caller passes the time with each sample.
+package capacity
+
+import (
+	"time"
+
+	"github.com/moqmesh/moqmesh/internal/backoff"
+)
+
+// Shares of a link's capacity, in percent. The space between them keeps a broadcast from coming and going.
+const (
+	AdmitBelow = 90 // a broadcast is admitted if the load stays below this
+	ShedAbove  = 95 // above this load, broadcasts are shed
+)
+
+// LongestPause is more than a link without lag waits for the next raise of its capacity.
+const LongestPause = longestHold + shortestHold
+
+const (
+	// measureTime is how long the delivery of a lagging link is measured. Each link further upstream adds hopTime, so that
+	// the relay right behind the bottleneck acts first. A measurement that has lasted for longestWindow begins anew.
+	measureTime, hopTime, longestWindow = 500 * time.Millisecond, 300 * time.Millisecond, 3 * time.Second
+	// drainTime is how long a backlog is given to drain, before the link is judged again. The first handOverTime of that
+	// is not measured, because the broadcasts that leave still use the link.
+	drainTime, handOverTime = 3 * time.Second, 1500 * time.Millisecond
+	// upstreamTime is how long lag is put down to a relay upstream that has announced a surcharge, and how long a link
+	// counts as congested after its last lag.
+	upstreamTime = 10 * time.Second
+	// The capacity is raised after shortestHold without lag. Failed trials double the first wait, up to longestHold.
+	shortestHold, longestHold = 30 * time.Second, time.Minute
+	// If shedding does not help, lasting lag is ignored for shortestExcuse, and twice as long each time.
+	shortestExcuse, longestExcuse = 2 * time.Minute, time.Hour
+	// A link that has delivered recoveredAbove percent of the measured rate has recovered, and waits only quickHold.
+	// If it is strained, that takes surelyRecoveredAbove.
+	recoveredAbove, surelyRecoveredAbove, quickHold = 125, 250, 5 * time.Second
+	// smallStep is a raise in percent of the measured rate. Raises double once the link carries more than that rate.
+	smallStep = 4
+	// The backlog of a full link grows with its deficit. So that it can drain, the capacity lies below the measured rate
+	// by deficitShare percent of the deficit, and by burstShare percent of what new flows get, but not by more than half.
+	deficitShare, burstShare = 8, 30
+	// tolerance is by how many percent two measurements of the same thing can differ.
+	tolerance = 10
+	// A link that delivers catchUpAbove percent of what its flows need is working off a burst, and is not too narrow.
+	catchUpAbove = 103
+)
+
+// state is what an estimator is doing.
+//
+//	steady ──flows lag──▶ measuring ──still lag: shed──▶ draining ──shedding has not helped──▶ excused
+//
+// Each state returns to steady when the lag ends; excused also does so when its time is over.
+type state uint8
+
+const (
+	steady    state = iota // frames arrive in time; a capacity is raised in steps
+	measuring              // flows have begun to lag, so the link delivers all that it can
+	draining               // broadcasts have been shed, and the others catch up
+	excused                // the bottleneck is elsewhere
+)
+
+// Sample describes a link since the last sample.
+type Sample struct {
+	Bits     uint64 // what the flows have received
+	WireBits uint64 // all that has arrived, with packet headers and data that was no longer wanted
+	Flows    []Flow // Take changes this slice
+	Strained bool   // the link has recently queued or lost packets
+	Warned   bool   // the neighbour has begun to announce trouble on the route of a flow, which may have left since
+}
+
+// Estimator measures one link. The zero value knows no capacity.
+//
+//  1. The capacity appears or falls only while flows lag, and at most once in drainTime.
+//  2. Without lag it rises at most once in shortestHold, unless the link has recovered.
+//  3. Without lag it is forgotten within minutes.
+//
+// TestInvariants checks these with random samples.
+type Estimator struct {
+	// Jitter is added to each hold, so that relays behind one bottleneck do not return together.
+	Jitter time.Duration
+
+	state      state
+	began      time.Time     // when the state began
+	until      time.Time     // when the link is judged next, or an excuse ends
+	delay      time.Duration // the mean delay of the flows when the state began
+	window     window
+	strainedAt time.Time // when the link last queued or lost packets
+	troubledAt time.Time // when flows last lagged or had a surcharge
+
+	capacity   uint64    // in bit/s; 0 = none
+	full       overload  // what was measured when the link was last full
+	step       uint64    // the last raise of the load; 0 = there has been none since the overload
+	raisedFrom uint64    // the load before that raise
+	raiseAt    time.Time // when the next raise is due
+	failures   int       // how often the link has been full since it last had no capacity
+	futile     bool      // the last round of shedding has not helped
+	excuses    int       // how often in a row the link has been excused for that reason
+}
+
+// overload is what was measured while a link was full, in bit/s.
+type overload struct {
+	delivered uint64
+	demand    uint64 // what all flows needed
+	average   uint64 // what one of them needed
+}
+
+// Capacity returns the measured capacity in bit/s; 0 = none.
+func (e *Estimator) Capacity() uint64 { return e.capacity }
+
+// Congested reports whether the lag of the link's flows is being dealt with, here or upstream, or was a moment ago. They
+// then arrive at other rates than they need.
+func (e *Estimator) Congested(now time.Time) bool {
+	return e.state != steady || now.Sub(e.troubledAt) < upstreamTime
+}
+
+// Take adds a sample. Call it about ten times a second while the link has flows or a capacity.
+func (e *Estimator) Take(now time.Time, s Sample) {
+	if now.After(e.window.begins) {
+		e.window.bits += s.Bits
+		e.window.wireBits += s.WireBits
+	}
+	if s.Strained {
+		e.strainedAt = now
+	}
+	quorum := 2 // a single flow may have a slow publisher
+	if e.step > 0 || e.state == draining {
+		quorum = 1
+	}
+	found := examine(s.Flows, quorum)
+	if e.step > 0 && s.Strained && found.slow { // just above its capacity, a link delays only a few flows at a time
+		found.lagging = true
+	}
+	if found.lagging || found.surcharged || s.Warned {
+		e.troubledAt = now
+	}
+	switch {
+	case s.Warned && found.lagging && e.state <= measuring:
+		e.enter(excused, now, upstreamTime, found)
+	case e.state == steady:
+		e.takeSteady(now, found)
+	case e.state == measuring:
+		e.takeMeasuring(now, found, s.Strained)
+	case e.state == excused && now.Sub(e.troubledAt) >= upstreamTime:
+		e.excuses = 0
+		e.enter(steady, now, 0, found)
+	case now.Before(e.until):
+	case e.state == draining:
+		e.takeDraining(now, found)
+	default:
+		e.enter(steady, now, 0, found)
+	}
+}
+
+func (e *Estimator) enter(s state, now time.Time, lasts time.Duration, found evidence) {
+	e.state, e.began, e.until, e.delay, e.window = s, now, now.Add(lasts), found.delay, window{begins: now}
+	if s == draining {
+		e.window.begins = now.Add(handOverTime)
+	}
+}
+
+func (e *Estimator) takeSteady(now time.Time, found evidence) {
+	switch {
+	case found.lagging && e.step > 0: // our own trial is the likely cause
+		e.enter(measuring, now, measureTime, found)
+	case found.lagging:
+		e.enter(measuring, now, measureTime+time.Duration(found.upstream)*hopTime, found)
+	case e.capacity == 0, now.Before(e.raiseAt) && !e.recovered(now):
+	case e.step > max(found.load, e.full.demand): // nothing has taken up the last step
+		*e = Estimator{Jitter: e.Jitter}
+	default:
+		e.raise(now, found)
+	}
+}
+
+// recovered reports whether the link has carried much more than it did when it was full. That measurement can have been
+// too low, which shows in a queue.
+func (e *Estimator) recovered(now time.Time) bool {
+	above := uint64(recoveredAbove)
+	if now.Sub(e.strainedAt) < quickHold {
+		above = surelyRecoveredAbove
+	}
+	return now.Sub(e.window.begins) >= quickHold && e.window.rate(now) > percent(e.full.delivered, above)
+}
+
+// raise makes room for one more step. Steps stay small while the link may still be as narrow as it was.
+func (e *Estimator) raise(now time.Time, found evidence) {
+	takenUp := found.load > e.raisedFrom+e.step/2
+	if !takenUp || found.load > e.full.delivered {
+		e.step *= 2
+	}
+	e.raisedFrom = found.load
+	e.step = max(e.step, percent(e.full.delivered, smallStep), e.full.average, 1)
+	safe := percent(e.full.delivered, AdmitBelow)
+	margin := safe - min(found.load, safe) // the backlog no longer needs it
+	load := found.load + max(e.step, margin/2)
+	e.capacity = max(e.capacity, load*100/AdmitBelow+100) // the table rounds down to whole percents
+	e.raiseAt = now.Add(shortestHold + e.Jitter)
+	e.enter(steady, now, 0, found)
+}
+
+func (e *Estimator) takeMeasuring(now time.Time, found evidence, strained bool) {
+	delivered := e.window.usable(now)
+	fallingBehind := found.delay > e.delay+e.delay*tolerance/100 || delivered < percent(found.load, 100-2*tolerance)
+	switch {
+	case !found.lagging:
+		e.enter(steady, now, 0, found)
+	case now.Before(e.until) || !found.slow:
+	case !strained && (!found.foreign || now.Sub(e.began) < drainTime): // the bottleneck is for a relay upstream to deal with
+	case e.window.rate(now) >= percent(found.load, catchUpAbove):
+		e.enter(measuring, now, measureTime, found)
+	case fallingBehind: // a longer path delays frames too, but only once
+		e.failures++
+		e.futile = false
+		if e.step > 0 { // a short measurement can be too low, and the link has carried the load before the trial
+			delivered = max(delivered, min(e.raisedFrom, e.full.delivered))
+		}
+		e.shed(now, delivered, found)
+	}
+	if e.state == measuring && now.Sub(e.window.begins) >= longestWindow {
+		e.window, e.until = window{begins: now}, now.Add(measureTime)
+	}
+}
+
+// takeDraining checks that shedding has helped. A full link keeps delivering at its capacity, so the remaining flows get
+// more than before. If they get the same share of what they need, something upstream holds them back.
+func (e *Estimator) takeDraining(now time.Time, found evidence) {
+	delivered := e.window.usable(now)
+	sameShare := uint64(float64(found.load) * float64(e.full.delivered) / float64(max(e.full.demand, 1)))
+	futile := found.load < percent(e.full.demand, 100-tolerance) && delivered <= percent(sameShare, 100+tolerance)
+	e.raiseAt = now.Add(backoff.After(e.failures, shortestHold, longestHold) + e.Jitter)
+	switch {
+	case !found.lagging:
+		e.excuses = 0
+		e.full.delivered = max(e.full.delivered, delivered)
+		e.enter(steady, now, 0, found)
+	case delivered > percent(e.full.delivered, 100+tolerance): // the sender had not adapted yet, or the link has widened
+		e.full.delivered = delivered
+		if found.load > e.capacity { // broadcasts could not leave; otherwise those that have would return into the backlog
+			e.capacity = max(e.capacity, percent(delivered, ShedAbove))
+		}
+		e.enter(draining, now, drainTime, found)
+	case delivered >= percent(e.full.delivered, 100-tolerance) || found.load <= percent(delivered, ShedAbove) || found.delay < e.delay/2:
+		e.enter(draining, now, drainTime, found) // the measurement was right, or the backlog is draining anyway
+	case futile && e.futile: // after one such round, the link may only have narrowed further
+		*e = Estimator{Jitter: e.Jitter, excuses: e.excuses + 1, troubledAt: now}
+		e.enter(excused, now, backoff.After(e.excuses, shortestExcuse, longestExcuse), found)
+	default:
+		e.futile = futile
+		e.shed(now, delivered, found)
+	}
+}
+
+func (e *Estimator) shed(now time.Time, delivered uint64, found evidence) {
+	deficit := found.load - min(delivered, found.load)
+	e.full, e.step = overload{delivered, found.load, found.average}, 0
+	margin := percent(deficit, deficitShare) + percent(percent(delivered, found.newShare), burstShare)
+	e.capacity = max(delivered-min(margin, delivered/2), 1)
+	e.enter(draining, now, drainTime, found)
+}
+
+func percent(rate, share uint64) uint64 { return rate * share / 100 }

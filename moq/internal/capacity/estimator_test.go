@@ -1,0 +1,146 @@
+package capacity
+
+import (
+	"math/rand/v2"
+	"testing"
+	"time"
+)
+
+const (
+	tick     = 100 * time.Millisecond
+	flowRate = 1_000_000
+)
+
+// link is a model: equal flows share it fairly, and as many of them use it as the estimator admits.
+type link struct {
+	Estimator
+	now     time.Time
+	offered int     // flows that would rather use this link
+	width   uint64  // in bit/s
+	backlog float64 // of each flow, in seconds
+
+	upstream float64 // if not 0, the share of its rate that a bottleneck further upstream leaves each flow
+	foreign  bool
+}
+
+func newLink() *link { return &link{now: time.Unix(1e9, 0), offered: 100, width: 1000 * flowRate} }
+
+func (l *link) flows() int {
+	if l.Capacity() == 0 {
+		return l.offered
+	}
+	return min(l.offered, int(percent(l.Capacity(), AdmitBelow)/flowRate))
+}
+
+// run returns how many times a flow has moved, and the longest backlog.
+func (l *link) run(d time.Duration) (moves int, worst float64) {
+	for range d / tick {
+		n := l.flows()
+		speed := float64(l.width) / flowRate / float64(max(n, 1))
+		if l.upstream > 0 {
+			speed = l.upstream
+		}
+		sent := min(l.backlog+tick.Seconds(), speed*tick.Seconds())
+		l.backlog = min(l.backlog+tick.Seconds()-sent, 5)
+		s := Sample{Bits: uint64(sent * flowRate * float64(n)), Strained: l.backlog > 0 && l.upstream == 0}
+		for range n {
+			s.Flows = append(s.Flows, Flow{Rate: flowRate, Delay: time.Duration(l.backlog * float64(time.Second)), Foreign: l.foreign})
+		}
+		l.now = l.now.Add(tick)
+		l.Take(l.now, s)
+		moves += max(n-l.flows(), l.flows()-n)
+		worst = max(worst, l.backlog)
+	}
+	return moves, worst
+}
+
+func TestShedsOnceAndComesBack(t *testing.T) {
+	l := newLink()
+	l.run(time.Minute)
+	l.width = 60 * flowRate
+	if moves, _ := l.run(1500 * time.Millisecond); moves < 40 || moves > 50 {
+		t.Fatalf("%d of 100 flows have left a link that carries 60, want 40 to 50", moves)
+	}
+	if moves, _ := l.run(shortestHold); moves > 0 || l.backlog > 0 {
+		t.Fatalf("%d more moves, and a backlog of %.1f s", moves, l.backlog)
+	}
+	if moves, worst := l.run(10 * time.Minute); moves > 70 || worst > 1 {
+		t.Errorf("%d moves in ten minutes of trials, and a backlog of up to %.1f s", moves, worst)
+	}
+	for phase := range 20 { // the link can recover at any point of a trial
+		l.run(10 * time.Second)
+		recovered := *l
+		recovered.width = 1000 * flowRate
+		recovered.run(5 * time.Minute)
+		if recovered.flows() < l.offered {
+			t.Errorf("phase %d: %d flows five minutes after the link has recovered", phase, recovered.flows())
+		}
+	}
+}
+
+func TestBottleneckUpstream(t *testing.T) {
+	l := newLink()
+	l.upstream = 0.6
+	if moves, _ := l.run(10 * time.Minute); moves > 0 {
+		t.Errorf("%d moves, although our own relays upstream would act", moves)
+	}
+	l = newLink()
+	l.upstream, l.foreign = 0.6, true
+	l.run(5 * time.Second)
+	if l.flows() == l.offered {
+		t.Error("no other route is tried behind a foreign relay")
+	}
+	l.run(time.Minute)
+	if moves, _ := l.run(30 * time.Second); moves > 0 || l.flows() < l.offered {
+		t.Errorf("%d flows and %d more moves, although shedding has not helped", l.flows(), moves)
+	}
+}
+
+func TestSlowPublishersAreNoFullLink(t *testing.T) {
+	late := Flow{Rate: flowRate, Delay: time.Second}
+	for name, flows := range map[string][]Flow{
+		"the largest flow": {{Rate: 2 * flowRate, Delay: time.Second}, {Rate: flowRate}},
+		"two small flows":  {late, late, {Rate: 2 * flowRate}, {Rate: 2 * flowRate}},
+		"surcharged flows": {{Rate: flowRate, Delay: time.Second, Surcharged: true}, {Rate: flowRate, Delay: time.Second, Surcharged: true}},
+	} {
+		if examine(flows, 2).lagging {
+			t.Errorf("the lag of %s counts as a full link", name)
+		}
+	}
+	if !examine([]Flow{{Rate: 1}, {Rate: 1}, {Rate: 1}, late, late}, 2).lagging {
+		t.Error("the lag of the two largest flows does not count")
+	}
+}
+
+func TestInvariants(t *testing.T) {
+	for seed := range uint64(30) {
+		random, l := rand.New(rand.NewPCG(seed, 0)), newLink()
+		var fell, rose time.Time
+		for range 20 {
+			l.offered, l.width, l.upstream = random.IntN(30), uint64(1+random.IntN(40*flowRate)), float64(random.IntN(8)/7)*0.5
+			l.foreign = random.IntN(2) == 0
+			for range 1 + random.IntN(600) {
+				before, was := l.Capacity(), l.state
+				recovered := l.window.rate(l.now) > percent(l.full.delivered, recoveredAbove-tolerance)
+				l.run(tick)
+				switch after := l.Capacity(); {
+				case after > 0 && (before == 0 || after < before):
+					if l.backlog <= laggingAbove.Seconds() || l.now.Sub(fell) < drainTime {
+						t.Fatalf("seed %d: the capacity falls after %v, at a backlog of %.2f s", seed, l.now.Sub(fell), l.backlog)
+					}
+					fell = l.now
+				case after > before && was == steady:
+					if !recovered && (l.now.Sub(rose) < shortestHold || l.now.Sub(fell) < shortestHold) {
+						t.Fatalf("seed %d: a raise %v after the last, and %v after a fall", seed, l.now.Sub(rose), l.now.Sub(fell))
+					}
+					rose = l.now
+				}
+			}
+		}
+		l.width, l.upstream = 1000*flowRate, 0
+		l.run(15 * time.Minute)
+		if l.Capacity() > 0 || l.Congested(l.now) {
+			t.Errorf("seed %d: a wide link still has the capacity %d", seed, l.Capacity())
+		}
+	}
+}

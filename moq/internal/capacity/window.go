@@ -1,0 +1,25 @@
+package capacity
+
+import "time"
+
+// leastPayload is the share of a full link, in percent, that is left for media even if the frames are small.
+const leastPayload = 82
+
+// window counts what a link delivers from some time on.
+type window struct {
+	begins         time.Time
+	bits, wireBits uint64
+}
+
+// rate returns what the flows have received, in bit/s.
+func (w window) rate(now time.Time) uint64 { return w.perSecond(w.bits, now) }
+
+// usable returns what the flows could have received. That is more while the link carries what was queued for
+// broadcasts that have left, or data waits for a lost packet.
+func (w window) usable(now time.Time) uint64 {
+	return w.perSecond(max(w.bits, percent(w.wireBits, leastPayload)), now)
+}
+
+func (w window) perSecond(bits uint64, now time.Time) uint64 {
+	return uint64(float64(bits) / max(now.Sub(w.begins), time.Millisecond).Seconds())
+}
