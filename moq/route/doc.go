@@ -61,8 +61,8 @@
 //
 // A name that a relay withdraws is removed immediately, and other routes through that relay are
 // hidden for 2s, except a source that reaches the relay by other hops than the withdrawn route.
-// Leftovers of the withdrawn route stay hidden until their own withdrawal, for up to 10min, if the link has
-// metrics and stays healthy.
+// If the link has metrics and stays healthy, they stay hidden until the relay announces the name again, for up to
+// 10min. So does a route that leads through such a neighbour by other hops than the neighbour itself announces.
 // After the last route has ended, longer or more expensive ones to the same
 // publisher are held down for 2s: other relays still announce what they had from us. The routes of
 // a lost connection can linger, see Config.
@@ -89,7 +89,7 @@
 // # Limits
 //
 // A table does not limit the number of routes: a session limits the announcements of its peer,
-// and each takes about 120 bytes here. Everything else that is remembered for a name is limited
+// and each takes about 130 bytes here. Everything else that is remembered for a name is limited
 // (64 withdrawals, 16 silent neighbours) and expires. A call takes time proportional to
 // the routes of the name, or to the names of the connection; a change of health, to the carried names.
 // Config.Batch spreads that over several calls.

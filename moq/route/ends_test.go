@@ -111,3 +111,43 @@ func TestLateEndIsCheap(t *testing.T) {
 		}
 	}
 }
+
+// Each relay notices at another time that the publisher's relay has died, and until then offers its route to the others.
+func TestLateLossIsCheap(t *testing.T) {
+	relays := testtool.Rounds(10, 30, 50)
+	var ratios []float64
+	for seed := range uint64(6) {
+		rng := rand.New(rand.NewPCG(seed, 18))
+		m := crowd{relays: relays, links: full(relays), ranks: rng.Perm(relays)}.build(seed)
+		longest := []time.Duration{100 * time.Millisecond, 5 * time.Second, time.Minute}[seed/2%3]
+		for _, l := range m.links {
+			l.delay = time.Duration(rng.Int64N(int64(longest)))
+		}
+		m.messages = 0
+		m.nodes[0].publish("cam", 9, 0)
+		m.run(10 * time.Minute)
+		for _, i := range rng.Perm(relays)[:int(seed%2)*relays/2] {
+			m.nodes[i].view("cam", 1)
+		}
+		m.run(10 * time.Minute)
+		start := m.messages
+		for _, l := range m.links {
+			if l.a == 0 || l.b == 0 {
+				m.after(time.Duration(rng.Int64N(int64(3*time.Second+longest))), func() { m.cut(l) })
+			}
+		}
+		m.messages = 0
+		for len(m.queue) > 0 && m.messages <= 3*start {
+			m.run(10 * time.Millisecond)
+		}
+		t.Logf("seed %d: %d messages for the loss, %d for the start", seed, m.messages, start)
+		ratios = append(ratios, float64(m.messages)/float64(start))
+		if slices.ContainsFunc(m.nodes[1:], func(n *simNode) bool { return len(n.table().Explain("cam")) > 0 }) {
+			t.Errorf("seed %d: relays still have routes", seed)
+		}
+	}
+	slices.Sort(ratios)
+	if ratios[len(ratios)/2] > 2 {
+		t.Errorf("the loss takes %.1f times the messages of the start, want a median of at most 2", ratios)
+	}
+}

@@ -13,6 +13,7 @@ type entry struct {
 	shown        view       // what readers are told
 	skipped      []source   // sources that have served since, but no longer do; empty if readers are up to date
 	announceAt   instant    // when readers are told about a change
+	calmUntil    instant    // see calmTime
 	former       *former    // what clients are still told; nil: the same as others
 	waiting      instant    // when a better route can take over
 	carry        carry
@@ -22,8 +23,11 @@ type entry struct {
 	holdDown     holdDown
 	flaps        flaps
 	withdrawals  []withdrawal
+	forgetAt     instant // when the withdrawals end if no route is left
 	silences     []silence
 	retryStarved instant // see starvedFor; 0 = no route that was left is starved
+	tolerated    *link   // of a route that is used although it seems outdated, see awaitCorrections; nil = none
+	correctedBy  instant // when awaitCorrections gives up; 0 = it is not waiting
 	loyalty      loyalty
 	cause        Cause // why the last source was left
 	asked        bool  // see Table.Ask
@@ -94,7 +98,7 @@ func (e *entry) state(r *received) State {
 	switch {
 	case r.refused != Standby:
 		return r.refused
-	case e.throughWithdrawn(r):
+	case r.outdated && r.link != e.tolerated, e.throughWithdrawn(r):
 		return Hidden
 	case e.holdDown.matches(r):
 		return Quarantined
@@ -128,11 +132,12 @@ func (e *entry) deadline() instant {
 	due = sooner(due, e.holdDown.until)
 	due = sooner(due, e.viewed.grace)
 	due = sooner(due, e.retryStarved)
+	due = sooner(due, e.correctedBy)
 	if e.flaps.damped() {
 		due = sooner(due, e.flaps.ends())
 	}
 	for _, d := range e.withdrawals {
-		due = sooner(due, d.until)
+		due = sooner(due, d.due)
 	}
 	for _, d := range e.silences {
 		due = sooner(due, d.until)

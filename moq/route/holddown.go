@@ -63,63 +63,63 @@ func (g *holdDown) expire(now instant) bool {
 }
 
 // maxWithdrawals is how many relays are remembered that have withdrawn a name. Beyond that the
-// oldest without leftovers is forgotten, and routes through it may be used.
+// oldest that hides nothing is forgotten, and routes through it may be used.
 const maxWithdrawals = 64
 
-// maxExtensions limits a withdrawal to ten minutes, in case we have had to refuse the relay's next announcement.
-const maxExtensions = int(10 * time.Minute / holdDownTime)
+// longestWithdrawal limits a withdrawal, in case we have had to refuse the relay's next announcement.
+const longestWithdrawal = 10 * time.Minute
 
 // withdrawal is a relay that has withdrawn the name. Other routes through it are about to end, too.
+//
+// It hides them for the hold-down time. Relays that are short of CPU time pass it on later than that, and if their
+// leftovers were used and announced, that work would make them later still. So it lasts until the relay announces the name
+// again, if we are certain to hear of that.
 type withdrawal struct {
-	relay  uint64
-	until  instant
-	spared *chain // the hop list of a route that is not hidden; nil = none
+	relay     uint64
+	publisher uint64
+	link      *link  // the connection on which the relay would announce the name again; nil if that is not certain
+	spared    *chain // the hop list of a route that is not hidden; nil = none
 
-	link       *link  // the connection on which the relay would announce the name again; nil if that is not certain
-	chain      *chain // the withdrawn hop list
-	arrivals   uint64 // Table.arrivals at the time of the withdrawal
-	extensions int    // how often the withdrawal has been extended; once it has, it hides only leftovers
+	began    instant
+	due      instant // when to check whether it still holds
+	extended bool    // the hold-down time is over, and it hides only routes to the same publisher
 }
 
 // hides reports whether a route must not be used because of the withdrawal.
 func (d *withdrawal) hides(r *received) bool {
-	if d.extensions > 0 {
-		return d.isLeftover(r)
-	}
-	return r.through(d.relay) && !same(r.chain, d.spared)
+	return r.through(d.relay) && !same(r.chain, d.spared) && (!d.extended || r.chain.publisher() == d.publisher)
 }
 
-// isLeftover reports whether a route continues the withdrawn one, and its neighbour has not withdrawn the name since.
-func (d *withdrawal) isLeftover(r *received) bool {
-	return r.arrival <= d.arrivals && r.chain.continues(d.chain)
+func (e *entry) hidesAny(d *withdrawal) bool {
+	return slices.ContainsFunc(e.routes, func(r received) bool { return d.hides(&r) })
 }
 
-// extends reports whether a withdrawal outlasts its hold-down. Relays that are short of CPU time pass it on late. If their
-// leftovers were used and announced meanwhile, that work would make them later still.
-func (e *entry) extends(d *withdrawal) bool {
-	if d.link == nil || d.link.gone || d.link.Health != Healthy || d.extensions == maxExtensions {
-		return false
-	}
-	return slices.ContainsFunc(e.routes, func(r received) bool { return d.isLeftover(&r) })
+// lasts reports whether a withdrawal holds beyond its hold-down time.
+func (e *entry) lasts(d *withdrawal, now instant) bool {
+	heard := d.link != nil && !d.link.gone && d.link.Health == Healthy
+	return heard && (len(e.routes) > 0 || now < e.forgetAt) && !d.began.add(longestWithdrawal).past(now)
 }
 
 // noteWithdrawal hides routes through a relay. It spares the source if that does not continue the withdrawn hop list:
 // a congested link can answer its probes and still deliver a withdrawal seconds late, when the relay has found another
 // route. If the source is a leftover after all, its own withdrawal follows.
-func (e *entry) noteWithdrawal(withdrawn *received, arrivals uint64, now instant) {
-	d := withdrawal{relay: withdrawn.link.ID, until: now.add(holdDownTime), chain: withdrawn.chain, arrivals: arrivals}
-	if withdrawn.inUse() { // other implementations may withdraw a route that they still use
+func (e *entry) noteWithdrawal(withdrawn *received, now instant) {
+	d := withdrawal{relay: withdrawn.link.ID, publisher: withdrawn.chain.publisher(), began: now, due: now.add(holdDownTime)}
+	if withdrawn.hasMetrics { // other implementations may withdraw a route that they still use
 		d.link = withdrawn.link
 	}
-	if source := e.current(); source != nil && !source.chain.continues(d.chain) {
+	if source := e.current(); source != nil && !source.chain.continues(withdrawn.chain) {
 		d.spared = source.chain
 	}
 	e.dropWithdrawal(d.relay)
 	if len(e.withdrawals) == maxWithdrawals {
-		oldest := max(0, slices.IndexFunc(e.withdrawals, func(old withdrawal) bool { return !e.extends(&old) }))
+		oldest := max(0, slices.IndexFunc(e.withdrawals, func(old withdrawal) bool { return !e.hidesAny(&old) }))
 		e.withdrawals = slices.Delete(e.withdrawals, oldest, oldest+1)
 	}
 	e.withdrawals = append(e.withdrawals, d)
+	if len(e.routes) == 0 { // leftovers can be as late as the withdrawals were
+		e.forgetAt = now + (now - e.withdrawals[0].began)
+	}
 }
 
 // dropWithdrawal is called when the relay announces the name again.
@@ -134,19 +134,28 @@ func (e *entry) announcedBy(relay uint64) bool {
 
 // throughWithdrawn reports whether r leads through a relay that has withdrawn the name.
 func (e *entry) throughWithdrawn(r *received) bool {
-	return slices.ContainsFunc(e.withdrawals, func(d withdrawal) bool { return d.hides(r) })
+	return slices.ContainsFunc(e.withdrawals, func(d withdrawal) bool { return d.hides(r) && (!d.extended || r.link != e.tolerated) })
 }
 
-// expireWithdrawals removes or extends those whose time is over, and reports whether that can reveal a route.
+// expireWithdrawals removes those that no longer hold, and reports whether that can reveal a route.
 func (e *entry) expireWithdrawals(now instant) (revealed bool) {
+	before := len(e.withdrawals)
+	e.withdrawals = slices.DeleteFunc(e.withdrawals, func(d withdrawal) bool {
+		return d.began.add(holdDownTime).past(now) && !e.lasts(&d, now)
+	})
 	for i := range e.withdrawals {
-		if d := &e.withdrawals[i]; d.until.past(now) && e.extends(d) {
-			revealed = revealed || d.extensions == 0
-			d.extensions++
-			d.until = now.add(holdDownTime)
+		d := &e.withdrawals[i]
+		if !d.began.add(holdDownTime).past(now) || !d.due.past(now) && d.due < now.add(holdDownTime) {
+			continue
+		}
+		revealed = revealed || !d.extended
+		d.extended, d.due = true, d.began.add(longestWithdrawal)
+		if e.hidesAny(d) { // nothing else would show this name that the link has failed
+			d.due = min(d.due, now.add(holdDownTime))
+		}
+		if len(e.routes) == 0 {
+			d.due = min(d.due, e.forgetAt)
 		}
 	}
-	before := len(e.withdrawals)
-	e.withdrawals = slices.DeleteFunc(e.withdrawals, func(d withdrawal) bool { return d.until.past(now) })
 	return revealed || len(e.withdrawals) != before
 }

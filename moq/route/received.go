@@ -4,17 +4,19 @@ import "slices"
 
 // received is a stored route.
 type received struct {
-	link       *link
-	chain      *chain
-	warm, cold uint64   // as received
-	stated     *Metrics // see compact; valid if hasMetrics
-	arrival    uint64   // counter over the whole table: higher is newer
-	at         int32    // index in link.entries
-	refused    State    // Looped or TooLong; else Standby
-	health     routeHealth
-	presence   presence // as of the last review
-	grade      grade    // the same
-	hasMetrics bool
+	link           *link
+	chain          *chain
+	contradictedBy *link    // a neighbour on the route that says that it uses other hops; nil = none
+	warm, cold     uint64   // as received
+	stated         *Metrics // see compact; valid if hasMetrics
+	arrival        uint64   // counter over the whole table: higher is newer
+	at             int32    // index in link.entries
+	refused        State    // Looped or TooLong; else Standby
+	health         routeHealth
+	presence       presence // as of the last review
+	grade          grade    // the same
+	hasMetrics     bool
+	outdated       bool // see entry.markOutdated
 }
 
 // offered returns the price up to the neighbour, as far as the protocol tells.

@@ -115,6 +115,7 @@ func (t *Table) Learn(now time.Time, p Peer, name string, r Route) ([]Change, er
 		got.setMetrics(*r.Metrics, t.cfg.Self)
 	}
 	changed := t.put(e, k, got)
+	e.compareWithOthers(k)
 	if !k.forwards && !p.IsLocal() && e.from(p).relays() > 0 {
 		k.forwards = true
 		t.relays.update(k)
@@ -172,6 +173,7 @@ func (t *Table) put(e *entry, k *link, r received) bool {
 		return true
 	}
 	r.arrival, r.at, r.health, r.presence, r.grade = old.arrival, old.at, old.health, old.presence, old.grade
+	r.contradictedBy, r.outdated = old.contradictedBy, old.outdated
 	if r.stated.Equal(old.stated) {
 		r.stated = old.stated
 	}
@@ -194,7 +196,7 @@ func (t *Table) Withdraw(now time.Time, p Peer, name string) []Change {
 	withdrawn := *e.from(p)
 	t.remove(e, k)
 	if k.relay() && k.ID != 0 && k.Health == Healthy && !e.announcedBy(k.ID) {
-		e.noteWithdrawal(&withdrawn, t.arrivals, at)
+		e.noteWithdrawal(&withdrawn, at)
 	}
 	return t.review(nil, e, at, true)
 }
@@ -212,6 +214,7 @@ func (t *Table) remove(e *entry, k *link) bool {
 	*r = e.routes[last]
 	e.routes[last] = received{}
 	e.routes = e.routes[:last]
+	e.forgetContradictions(k)
 	if len(k.entries) == 0 && (k.gone || k.peer.IsLocal()) {
 		delete(t.links, k.peer)
 	}
@@ -300,6 +303,8 @@ func (t *Table) review(changes []Change, e *entry, at instant, touched bool) []C
 	serving, shown, delayed := e.serving, e.shown, e.former
 	touched = t.expire(e, at) || touched
 	touched = e.assess(at) || touched
+	touched = e.markOutdated() || touched
+	touched = e.awaitCorrections(at) || touched
 	t.choose(e, at)
 	if !serving.equal(e.serving) {
 		e.skip(serving)
@@ -332,6 +337,9 @@ func (t *Table) review(changes []Change, e *entry, at instant, touched bool) []C
 func (t *Table) expire(e *entry, at instant) (any bool) {
 	for i := len(e.routes) - 1; i >= 0; i-- {
 		if k := e.routes[i].link; k.gone && k.until.past(at) {
+			if k.peer == e.serving.peer && k.relay() {
+				e.calmUntil = at.add(calmTime)
+			}
 			any = t.remove(e, k)
 		}
 	}

@@ -13,6 +13,10 @@ const (
 	announceDelayWorse = 20 * time.Millisecond  // another route that is more expensive
 )
 
+// calmTime is how long after the loss of its link an idle name announces no further route of the same price. If the relay
+// behind that link has died, its other neighbours notice at other times, and the name moves on from one to the next.
+const calmTime = 8 * time.Second
+
 // view is the serving route as readers see it. The route itself may have ended.
 type view struct {
 	peer       Peer
@@ -58,6 +62,9 @@ func (s *view) urgent(from *view) bool {
 // show updates what readers see. New names, ends, lower prices, surcharges and other publishers are shown immediately,
 // everything else after a delay.
 func (e *entry) show(now instant) {
+	if e.needed() && e.calmUntil != 0 {
+		e.calmUntil, e.announceAt = 0, min(e.announceAt, max(now, e.correctedBy))
+	}
 	actual := e.present()
 	seen := actual
 	if e.shown.chain != nil && actual.chain != nil && !e.announceAt.past(now) && !actual.urgent(&e.shown) {
@@ -81,6 +88,8 @@ func (e *entry) show(now instant) {
 		e.announceAt = now.add(announceDelay)
 		if actual.cold > seen.cold && !same(actual.chain, seen.chain) {
 			e.announceAt = now.add(announceDelayWorse)
+		} else if actual.cold == seen.cold {
+			e.announceAt = max(e.announceAt, e.calmUntil)
 		}
 	}
 }
