@@ -32,7 +32,7 @@ func (r *Relay) takeQUIC(pc net.PacketConn, cfg *conf.Relay) (err error) {
 	r.quic, err = transport.Listen(pc, transport.ListenConfig{
 		ALPNs: r.versions.ALPNs(), TLS: r.certs.TLS(), QUIC: quicConfig(cfg.QUIC), Congestion: congestion(cfg.QUIC),
 		Handshake: cmp.Or(cfg.Listen.Timeout, forever), Refuse: r.sessions.RefuseEarly, Unproven: r.sessions.Unproven,
-		Postpone: r.sessions.Postpone,
+		Queue:    r.sessions.Queue,
 		Crowded:  func() { r.sessions.Refusals.Add(sessions.RefusedFlood) },
 		ResetKey: resetKey(r.certs, pc.LocalAddr()), Log: r.log,
 		Sockets: udpSockets(cfg.QUIC, runtime.GOOS, runtime.GOMAXPROCS(0)),

@@ -2,9 +2,11 @@ package transport
 
 import (
 	"context"
+	"crypto/tls"
 	"errors"
 	"net"
 	"sync/atomic"
+	"time"
 
 	"github.com/quic-go/quic-go"
 )
@@ -29,6 +31,7 @@ type handshake struct {
 	a    *arrivals
 	over atomic.Bool
 	stop func() bool
+	turn <-chan bool // see ListenConfig.Queue; nil = the client need not wait
 }
 
 type handshakeKey struct{}
@@ -56,8 +59,33 @@ func (a *arrivals) begin(ctx context.Context, info *quic.ClientInfo) (context.Co
 		return nil, errors.New("too many handshakes")
 	}
 	h := &handshake{a: a}
+	if a.cfg.Queue != nil {
+		var retry time.Duration
+		h.turn, retry = a.cfg.Queue(info.RemoteAddr)
+		if retry > 0 {
+			h.end()
+			return nil, postponed(retry)
+		}
+	}
 	h.stop = context.AfterFunc(ctx, h.end)
 	return context.WithValue(ctx, handshakeKey{}, h), nil
+}
+
+// withQueue makes a TLS configuration wait for the client's turn. That happens after the ClientHello has been parsed, and
+// before the key exchange and the signature.
+func withQueue(c *tls.Config) *tls.Config {
+	c = c.Clone()
+	choose := c.GetConfigForClient
+	c.GetConfigForClient = func(hello *tls.ClientHelloInfo) (*tls.Config, error) {
+		if h, ok := hello.Context().Value(handshakeKey{}).(*handshake); ok && h.turn != nil && !<-h.turn {
+			return nil, errors.New("no time for the handshake")
+		}
+		if choose == nil {
+			return nil, nil // which keeps c
+		}
+		return choose(hello)
+	}
+	return c
 }
 
 // completed is called when a connection's handshake is complete.

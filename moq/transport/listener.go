@@ -38,6 +38,9 @@ type ListenConfig struct {
 	// Postpone is asked next, and can refuse a client for now. It returns when the client should try
 	// again, see [RetryAfter]; 0 accepts it. nil accepts all.
 	Postpone func(net.Addr) time.Duration
+	// Queue is asked last. With a retry above 0 it refuses a client as Postpone does. With a turn, the expensive part of the
+	// handshake waits for a value from that channel, which has to come within seconds; false ends the handshake. nil accepts all.
+	Queue func(net.Addr) (turn <-chan bool, retry time.Duration)
 	// Unproven reports whether an address has to be verified with a round trip first (QUIC Retry);
 	// nil means none.
 	Unproven func(net.Addr) bool

@@ -70,6 +70,30 @@ func TestPostponedClientsLearnWhenToReturn(t *testing.T) {
 	})
 }
 
+func TestQueuedClientsWaitForTheirTurn(t *testing.T) {
+	for _, admitted := range []bool{true, false} {
+		synctest.Test(t, func(t *testing.T) {
+			const wait = 2 * time.Second
+			n := simlink.New(t, 1)
+			serve(t, n, "127.0.0.1:1", ListenConfig{Queue: func(net.Addr) (<-chan bool, time.Duration) {
+				turn := make(chan bool, 1)
+				time.AfterFunc(wait, func() { turn <- admitted })
+				return turn, 0
+			}})
+			cfg, began := from(n.Host("10.0.1.1:1", simlink.Line{})), time.Now()
+			cfg.WebSocketDelay = -1
+			c, err := Dial(t.Context(), "moqt://127.0.0.1:1/", cfg)
+			if took := time.Since(began); (err == nil) != admitted || took < wait || took > wait+time.Second {
+				t.Errorf("admitted %v: after %v the dial gives %v", admitted, took, err)
+			}
+			if err == nil {
+				c.Conn.Close(0, "")
+			}
+			time.Sleep(time.Minute)
+		})
+	}
+}
+
 // TestEachConnectionIsJudgedOnce: a ClientHello takes two packets, and one socket may dial many connections, as the Rust
 // client does.
 func TestEachConnectionIsJudgedOnce(t *testing.T) {

@@ -40,7 +40,7 @@ func openSockets(pc net.PacketConn, cfg *ListenConfig) ([]listenSocket, error) {
 			VerifySourceAddress:   arrivals.unproven, ConnContext: arrivals.begin,
 		}}
 	}
-	tlsConf := withProtocols(cfg.TLS, append(slices.Clone(cfg.ALPNs), http3.NextProtoH3))
+	tlsConf := withQueue(withProtocols(cfg.TLS, append(slices.Clone(cfg.ALPNs), http3.NextProtoH3)))
 	quicConf := cfg.QUIC.Clone()
 	quicConf.HandshakeIdleTimeout = cfg.Handshake
 	for i := range sockets {

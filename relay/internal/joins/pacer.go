@@ -3,7 +3,7 @@
 //
 // A viewer costs a relay twice. Joining takes milliseconds of CPU time, once; watching takes a share
 // of a CPU for as long as the viewer stays. Only the second should make the relay call itself
-// saturated, but the two cannot be measured apart. So handshakes get only the CPU time that is left
+// saturated, but the two can only be estimated apart. So handshakes get only the CPU time that is left
 // below a ceiling, which lies under the threshold of the verdict: as viewers take more, joins get
 // less, and whatever holds the load above the threshold is load that stays.
 package joins
@@ -17,21 +17,24 @@ import (
 )
 
 const (
-	// joinCost is the CPU time that a handshake is charged until the next reading shows what it took.
-	joinCost = 2 * time.Millisecond
-	// refusalCost is the same for a client that is refused one.
-	refusalCost = 100 * time.Microsecond
 	// ceilingShare is the ceiling as a part of the threshold: 0.80 for 0.85.
 	ceilingShare = 0.94
+	// Refusals end once the crowd is in, so up to maxRefusalShare of the CPUs that they take is no load that stays. It comes
+	// on top of the ceiling. Otherwise a crowd that is refused would take the time that is needed to let it in.
+	maxRefusalShare = 0.12
+	// highestCeiling bounds the two together, so that frames are not delayed.
+	highestCeiling = 0.92
 	// fullShare is the share of CPU time between two readings above which work is taken to be waiting.
 	fullShare = 0.95
 	// maxCredit bounds the time saved up on each CPU, and so how long a burst of joins delays frames.
 	// maxDebt bounds how long joins pay for a peak of load that has passed.
 	maxCredit = 100 * time.Millisecond
 	maxDebt   = 250 * time.Millisecond
-	// minHandshakes a second and CPU are always allowed, for about 2 % of it: clients that can read why
-	// they are refused, probes, and viewers that have a place.
-	minHandshakes = 10
+	// minHandshakes a second and CPU are always allowed, or fewer if those would take more than minHandshakeShare of it.
+	// They are for clients that can read why they are refused, probes, and viewers that have a place.
+	minHandshakes, minHandshakeShare = 10, 0.04
+	// longestQueue is how long a client is expected to wait for its handshake at most.
+	longestQueue = 3 * time.Second
 	// minWait and maxWait bound the time after which a client is told to return.
 	minWait = 200 * time.Millisecond
 	maxWait = 16 * time.Second
@@ -63,12 +66,14 @@ func (r *Reading) ceiling() float64 {
 type Pacer struct {
 	last     Reading
 	credit   time.Duration // CPU time that handshakes may use, as of the last reading
+	share    float64       // of the CPUs that was used between the last two readings
 	behind   bool          // work was waiting then
 	begun    int           // handshakes since then
 	before   int           // and between the two readings before
 	refused  int           // clients since the last reading
 	floor    *rate.Limiter // of minHandshakes; nil before the first reading
 	queueEnd time.Time     // when the last client that was refused will return
+	costs    costs
 	capacity capacity
 }
 
@@ -78,17 +83,66 @@ func (p *Pacer) Observe(r Reading) {
 		*p = Pacer{}
 		return
 	}
-	cpus, least := r.Usage.CPUs, max(r.Usage.CPUs, 1)*minHandshakes
 	if p.floor == nil {
-		p.floor, p.credit = rate.NewLimiter(rate.Limit(least), int(2*least)), scale(maxCredit, cpus)
+		least := max(r.Usage.CPUs, 1) * minHandshakes
+		p.floor = rate.NewLimiter(rate.Limit(least), int(2*least))
+		p.credit, p.costs = scale(maxCredit, r.Usage.CPUs), newCosts()
 	} else {
-		share := cpuShare(p.last.Usage, r.Usage)
-		p.credit += scale(r.Usage.At.Sub(p.last.Usage.At), (r.ceiling()-share)*cpus)
-		p.credit = min(max(p.credit, -scale(maxDebt, cpus)), scale(maxCredit, cpus))
-		p.behind = share > fullShare || r.Cause != admission.CPU
+		p.account(&r)
 	}
-	p.capacity.observe(&r, time.Duration(p.begun)*joinCost+time.Duration(p.refused)*refusalCost)
+	p.capacity.observe(&r, p.begun, p.refused, &p.costs)
 	p.last, p.before, p.begun, p.refused = r, p.begun, 0, 0
+}
+
+// account learns from the time since the last reading, and sets the credit for the time until the next.
+func (p *Pacer) account(r *Reading) {
+	cpus, passed := r.Usage.CPUs, r.Usage.At.Sub(p.last.Usage.At)
+	if passed <= 0 {
+		return
+	}
+	share := cpuShare(p.last.Usage, r.Usage)
+	p.behind = min(share, p.share) > fullShare || r.Cause != admission.CPU // one reading is only a few steps of the kernel's clock
+	p.share = share
+	counts := vector{
+		perSecond:    passed.Seconds(),
+		perViewer:    passed.Seconds() * float64(r.Viewers),
+		perMegabyte:  float64(r.Usage.Sent-min(p.last.Usage.Sent, r.Usage.Sent)) / 1e6,
+		perHandshake: float64(p.begun+p.before) / 2, // about half of a join follows a round trip later
+		perRefusal:   float64(p.refused),
+	}
+	p.costs.add(counts, scale(passed, share*cpus), cpus, share > fullShare)
+
+	ceiling := r.ceiling()
+	if !r.Saturated {
+		ceiling = min(ceiling+p.passing(), max(ceiling, highestCeiling))
+	}
+	p.credit += scale(passed, (ceiling-share)*cpus)
+	p.credit = min(max(p.credit, -scale(maxDebt, cpus)), scale(maxCredit, cpus))
+	if r.Saturated { // a burst overshoots, since its cost shows late
+		p.credit = min(p.credit, scale(maxCredit, cpus/2))
+	}
+
+	least := min(minHandshakes, minHandshakeShare/p.costs.handshake().Seconds())
+	p.floor.SetLimitAt(r.Usage.At, rate.Limit(max(cpus, 1)*least))
+}
+
+// Lasting returns the part of a load that stays when a crowd is in. That is what the verdict is about.
+func (p *Pacer) Lasting(busy float64, cause admission.Cause) float64 {
+	if cause != admission.CPU {
+		return busy
+	}
+	return max(busy-p.passing(), 0)
+}
+
+// passing returns the load from refusals that will end because there is room for the clients.
+func (p *Pacer) passing() float64 {
+	if p.last.Viewers >= p.capacity.viewers {
+		return 0
+	}
+	if p.last.Saturated { // the verdict itself causes them, and must not hold itself
+		return p.capacity.refusing
+	}
+	return min(p.capacity.refusing, maxRefusalShare)
 }
 
 func scale(d time.Duration, by float64) time.Duration { return time.Duration(float64(d) * by) }
@@ -108,9 +162,38 @@ func (p *Pacer) Handshake(now time.Time) bool {
 	}
 	// Handshakes for viewers that will get no place would only hide what those who have one cost.
 	wanted := p.last.Saturated || p.hasRoom()
-	affordable := !p.behind && p.credit > time.Duration(p.begun)*joinCost
-	if (!wanted || !affordable) && !p.floor.AllowN(now, 1) {
+	if (!wanted || !p.affordable()) && !p.floor.AllowN(now, 1) {
 		p.refused++
+		return false
+	}
+	p.begun++
+	return true
+}
+
+// affordable reports whether the credit covers another handshake. Doubt about its cost keeps the first burst short on a slow
+// core.
+func (p *Pacer) affordable() bool {
+	return !p.behind && p.credit > time.Duration(p.begun)*(p.costs.handshake()+p.costs.doubt())
+}
+
+// Queue reports whether a client that [Pacer.Handshake] has just turned down should wait behind some others instead. It
+// does if it will get both its handshake and a place soon. A browser that is refused stays away for seconds, in which
+// the relay may have nothing to do.
+func (p *Pacer) Queue(waiting int) bool {
+	if p.floor == nil || p.last.Saturated || p.last.Viewers+p.before+p.begun+waiting >= p.capacity.viewers {
+		return false
+	}
+	spare := (p.last.ceiling() - p.capacity.cost*float64(p.last.Viewers+waiting)) * p.last.Usage.CPUs
+	if time.Duration(waiting)*p.costs.handshake() >= scale(longestQueue, spare) {
+		return false
+	}
+	p.refused--
+	return true
+}
+
+// Turn reports whether the first of the waiting clients may begin its handshake, and counts it.
+func (p *Pacer) Turn() bool {
+	if p.floor != nil && !p.affordable() {
 		return false
 	}
 	p.begun++
@@ -131,7 +214,7 @@ func (p *Pacer) Scarce(now time.Time) bool {
 func (p *Pacer) Wait(now time.Time) time.Duration {
 	step := time.Second / minHandshakes
 	if p.floor != nil && !p.last.Saturated {
-		step = scale(joinCost, 1/p.last.Usage.CPUs)
+		step = scale(p.costs.handshake(), 1/p.last.Usage.CPUs)
 	}
 	wait := min(max(p.queueEnd.Sub(now)+step, minWait), maxWait)
 	p.queueEnd = now.Add(wait)

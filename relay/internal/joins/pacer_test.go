@@ -1,6 +1,7 @@
 package joins
 
 import (
+	"cmp"
 	"container/heap"
 	"fmt"
 	"math/rand/v2"
@@ -21,6 +22,8 @@ const (
 type model struct {
 	cpus     float64
 	joinCost time.Duration
+	refusals int     // that cost as much as a join; 0 = 25
+	open     bool    // admission is off
 	viewer   float64 // the share of a CPU that one takes
 	bytes    uint64  // sent to one in a second
 	obeys    bool    // clients return when they are told to; otherwise after up to 5 s, like browsers
@@ -34,10 +37,12 @@ type model struct {
 	clients clients
 
 	viewers  int
+	queued   int           // clients that wait for their handshake
 	backlog  time.Duration // of work
 	delay    time.Duration // the longest that work had to wait
 	busy     float64
-	verdicts int // changes
+	verdicts int           // changes
+	refusing time.Duration // all CPU time for clients that did not get in
 }
 
 type client struct {
@@ -80,6 +85,9 @@ func (m *model) run(d time.Duration, done func() bool) {
 		for len(m.clients) > 0 && !m.clients[0].at.After(m.usage.At) {
 			m.arrive(heap.Pop(&m.clients).(client))
 		}
+		for ; m.open && m.queued > 0 && m.backlog < scale(2*step, m.cpus); m.queued-- {
+			m.shakeHands()
+		}
 		m.backlog += scale(step, m.viewer*float64(m.viewers)*(0.7+0.6*m.random.Float64()))
 		done := min(m.backlog, scale(step, m.cpus))
 		m.backlog, m.usage.Used = m.backlog-done, m.usage.Used+done
@@ -94,15 +102,23 @@ func (m *model) run(d time.Duration, done func() bool) {
 func (m *model) arrive(c client) {
 	now := m.usage.At
 	switch {
-	case c.connected && !m.gate.Saturated() && m.pacer.Seat(now, m.viewers):
+	case c.connected && (m.open || !m.gate.Saturated() && m.pacer.Seat(now, m.viewers)):
+		m.backlog += m.joinCost / 2
 		m.viewers++
 	case c.connected:
+		m.backlog += m.joinCost / 2
+		m.refusing += m.joinCost
 		m.comeBack(time.Second, 2*time.Second)
+	case m.open:
+		m.queued++
 	case m.pacer.Handshake(now):
-		m.backlog += m.joinCost
-		heap.Push(&m.clients, client{now.Add(joinTime), true})
+		m.shakeHands()
+	case m.pacer.Queue(m.queued):
+		m.queued++
 	default:
-		m.backlog += m.joinCost / 25
+		cost := m.joinCost / time.Duration(cmp.Or(m.refusals, 25))
+		m.backlog += cost
+		m.refusing += cost
 		if wait := m.pacer.Wait(now); m.obeys {
 			m.comeBack(wait/10, wait)
 		} else {
@@ -111,42 +127,90 @@ func (m *model) arrive(c client) {
 	}
 }
 
+func (m *model) shakeHands() {
+	m.backlog += m.joinCost / 2
+	heap.Push(&m.clients, client{m.usage.At.Add(joinTime), true})
+}
+
 func (m *model) observe() {
 	var cause admission.Cause
 	m.busy, cause = m.load.Observe(m.usage)
-	if m.gate.Observe(m.usage.At, m.busy, rule) {
+	if m.gate.Observe(m.usage.At, m.pacer.Lasting(m.busy, cause), rule) {
 		m.verdicts++
 	}
 	m.pacer.Observe(Reading{Usage: m.usage, Busy: m.busy, Cause: cause, Rule: rule, Saturated: m.gate.Saturated(), Viewers: m.viewers})
+	for ; !m.open && m.queued > 0 && m.pacer.Turn(); m.queued-- {
+		m.shakeHands()
+	}
 }
 
-// each runs a test for joins that cost less and more than assumed, on few and many CPUs, with both kinds of clients.
+// usualJoin is what a join costs on a core of speed 1.
+const usualJoin = 2 * time.Millisecond
+
+// each runs a test on few and many cores from a quarter to four times as fast, with both kinds of clients.
 func each(t *testing.T, test func(t *testing.T, m *model, seed uint64)) {
 	t.Helper()
 	seed := uint64(0)
 	for _, cpus := range []float64{1, 4} {
-		for _, cost := range []time.Duration{700 * time.Microsecond, 2 * time.Millisecond, 4 * time.Millisecond} {
+		for _, speed := range []float64{0.25, 0.5, 1, 2, 4} {
 			for _, obeys := range []bool{true, false} {
 				seed++
-				t.Run(fmt.Sprint(cpus, " CPUs, ", cost, ", obeys ", obeys), func(t *testing.T) {
-					test(t, &model{cpus: cpus, joinCost: cost, obeys: obeys}, seed)
+				t.Run(fmt.Sprint(cpus, " CPUs, speed ", speed, ", obeys ", obeys), func(t *testing.T) {
+					test(t, &model{cpus: cpus, joinCost: scale(usualJoin, 1/speed), obeys: obeys}, seed)
 				})
 			}
 		}
 	}
 }
 
+// crowdThatFits returns 5,000 viewers for each CPU, or fewer if those would take more than a third of it.
+func (m *model) crowdThatFits() int { return int(m.cpus * min(5000, 1/(3*m.viewer))) }
+
+// storm lets a crowd arrive, and returns when it is in.
+func (m *model) storm(seed uint64) (took time.Duration, crowd int) {
+	const watchers = 100
+	m.viewer, m.viewers = m.joinCost.Seconds()/40, watchers
+	crowd = m.crowdThatFits()
+	m.begin(seed, crowd)
+	m.run(5*time.Minute, func() bool { return m.viewers == watchers+crowd })
+	return m.usage.At.Sub(m.start), crowd
+}
+
 func TestStormGetsInWithoutSaturating(t *testing.T) {
+	each(t, func(t *testing.T, fresh *model, seed uint64) {
+		open := *fresh
+		open.open = true
+		least, _ := open.storm(seed)
+		// Where refusals are expensive, those of the crowd's first second alone can take a second.
+		for refusals, bound := range map[int]struct {
+			ratio float64
+			delay time.Duration
+		}{12: {1.9, 800 * time.Millisecond}, 50: {1.7, 350 * time.Millisecond}} {
+			m := *fresh
+			m.refusals = refusals
+			took, crowd := m.storm(seed)
+			admitting := time.Duration(crowd) * m.joinCost
+			t.Logf("%d refusals for a join: %.2f times as long as without admission, %.2f of the CPU time for refusals, delay %v",
+				refusals, took.Seconds()/least.Seconds(), m.refusing.Seconds()/admitting.Seconds(), m.delay)
+			const twoRetries = 10 * time.Second // they decide in short storms
+			slow := took > max(scale(least, bound.ratio), least+twoRetries)
+			if slow || m.refusing > admitting || m.verdicts > 0 || m.delay > bound.delay {
+				t.Errorf("%d of %d viewers after %v, %d verdicts", m.viewers, crowd, took, m.verdicts)
+			}
+		}
+	})
+}
+
+func TestCostsAreLearnt(t *testing.T) {
 	each(t, func(t *testing.T, m *model, seed uint64) {
-		crowd := 5000 * int(m.cpus)
-		m.viewer, m.viewers = 60e-6, 200
-		m.begin(seed, crowd)
-		m.run(5*time.Minute, func() bool { return m.viewers == 200+crowd })
-		// With all of its CPUs and no viewers to serve, the relay would need this long.
-		took, least := m.usage.At.Sub(m.start), 5000*max(m.joinCost, joinCost)
-		t.Logf("%v, delay %v", took, m.delay)
-		if took > 2*least+10*time.Second || m.verdicts > 0 || m.delay > 350*time.Millisecond {
-			t.Errorf("%d viewers after %v, %d verdicts; work waited up to %v", m.viewers, took, m.verdicts, m.delay)
+		m.refusals = 12
+		m.viewer, m.viewers = m.joinCost.Seconds()/40, 100
+		m.begin(seed, m.crowdThatFits())
+		m.run(10*time.Second, nil)
+		handshake := m.pacer.costs.handshake().Seconds() / m.joinCost.Seconds()
+		refusal := m.pacer.costs.refusal().Seconds() / m.joinCost.Seconds() * float64(m.refusals)
+		if max(handshake, 1/handshake, refusal, 1/refusal) > costMargin {
+			t.Errorf("it takes a handshake for %.2f times its cost, and a refusal for %.2f times", handshake, refusal)
 		}
 	})
 }
@@ -177,7 +241,7 @@ func TestTwiceItsCapacityFillsTheRelay(t *testing.T) {
 }
 
 func TestCrowdStopsAtTheBandwidth(t *testing.T) {
-	m := &model{cpus: 1, joinCost: joinCost, viewer: 1e-4, bytes: 1000, obeys: true}
+	m := &model{cpus: 1, joinCost: usualJoin, viewer: 1e-4, bytes: 1000, obeys: true}
 	m.usage.MaxSend = 500 * m.bytes
 	m.begin(1, 5000)
 	m.run(time.Minute, nil)
@@ -188,7 +252,7 @@ func TestCrowdStopsAtTheBandwidth(t *testing.T) {
 
 // An estimate from viewers that waited for a broadcast does not hold once it has begun.
 func TestEstimateFollowsTheCostOfViewers(t *testing.T) {
-	m := &model{cpus: 1, joinCost: joinCost, viewer: 1e-5, viewers: 100, obeys: true}
+	m := &model{cpus: 1, joinCost: usualJoin, viewer: 1e-5, viewers: 100, obeys: true}
 	m.begin(1, 0)
 	m.viewer = 1.0 / 150
 	m.begin(2, 300)

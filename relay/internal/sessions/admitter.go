@@ -25,6 +25,7 @@ type admitter struct {
 	places     admission.Places
 	cordoned   bool
 	postponed  postponements
+	waiters    []waiter // oldest first
 
 	saturations, kept, retries uint64 // see State
 	refused                    uint64 // viewers, since it last became saturated
@@ -40,11 +41,11 @@ func (g *admitter) configure(c conf.Admission) {
 }
 
 // observe takes a reading of busy and reports whether it changes the verdict.
-func (g *admitter) observe(now time.Time, busy float64, rule admission.Rule) (changed bool) {
+func (g *admitter) observe(now time.Time, busy float64, cause admission.Cause, rule admission.Rule) (changed bool) {
 	g.mu.Lock()
 	defer g.mu.Unlock()
 	g.busy = math.Round(1000*busy) / 1000
-	changed = g.verdict.Observe(now, busy, rule)
+	changed = g.verdict.Observe(now, g.pace.Lasting(busy, cause), rule)
 	if changed && g.verdict.Saturated() {
 		g.saturations++
 		g.refused = 0
@@ -52,12 +53,14 @@ func (g *admitter) observe(now time.Time, busy float64, rule admission.Rule) (ch
 	return changed
 }
 
-// paceBy sets the pace of joins by a reading, to which it adds the verdict and the viewers.
-func (g *admitter) paceBy(r joins.Reading) {
+// paceBy sets the pace of joins by a reading, to which it adds the verdict and the viewers. It returns how many clients
+// have waited for their handshake in vain.
+func (g *admitter) paceBy(r joins.Reading) (expired int) {
 	g.mu.Lock()
 	defer g.mu.Unlock()
 	r.Saturated, r.Viewers = g.verdict.Saturated(), g.places.Taken()
 	g.pace.Observe(r)
+	return g.serveQueueLocked(r.Usage.At)
 }
 
 // reset resets the verdict, while admission.enabled is off.
@@ -65,6 +68,7 @@ func (g *admitter) reset() {
 	g.mu.Lock()
 	defer g.mu.Unlock()
 	g.verdict, g.busy, g.pace = admission.Gate{}, 0, joins.Pacer{}
+	g.serveQueueLocked(time.Now()) // without a pace all may begin
 }
 
 func (g *admitter) fullLocked() bool { return g.cordoned || g.verdict.Saturated() }

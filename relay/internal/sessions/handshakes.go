@@ -16,16 +16,6 @@ func (t *Table) Flooded(client net.Addr) bool {
 	return true
 }
 
-// Postpone is Flooded for a QUIC client, which can be told when to return; 0 = it may come in.
-func (t *Table) Postpone(client net.Addr) time.Duration {
-	retry := min(t.cfg().Admission.RetryMS, uint64(time.Hour/time.Millisecond))
-	wait := t.admitter.postpone(time.Now(), AddrPort(client).Addr(), time.Duration(retry)*time.Millisecond)
-	if wait > 0 {
-		t.refusedHandshake()
-	}
-	return wait
-}
-
 // refusedHandshake counts a client for which there was no time, and says so in the log once a minute.
 func (t *Table) refusedHandshake() {
 	t.Refusals.Add(RefusedFlood)
@@ -79,21 +69,6 @@ func (g *admitter) floodedLocked(now time.Time, from netip.Addr) bool {
 		return !g.feeders.allow(now, from)
 	}
 	return limited && !g.handshakes.AllowN(now, 1)
-}
-
-// postpone returns when a client should return: by its place in the queue, and at a full relay not
-// before retry; 0 = it may come in.
-func (g *admitter) postpone(now time.Time, from netip.Addr, retry time.Duration) time.Duration {
-	g.mu.Lock()
-	defer g.mu.Unlock()
-	if !g.floodedLocked(now, from) {
-		return 0
-	}
-	*g.postponed.slot(from) = postponement{from, now}
-	if g.fullLocked() {
-		return max(g.pace.Wait(now), retry)
-	}
-	return g.pace.Wait(now)
 }
 
 // fallbackTime is how soon after a refused QUIC handshake a browser's WebSocket arrives.

@@ -16,12 +16,18 @@ func stormed(t *testing.T, now time.Time) *admitter {
 	g, c := new(admitter), conf.Default().Admission
 	g.paceBy(joins.Reading{Usage: admission.Usage{At: now, CPUs: 1}, Cause: admission.CPU, Rule: ruleOf(&c)})
 	for range 1000 {
-		if g.flooded(now, netip.Addr{}) {
+		if g.postpone(now, netip.Addr{}, 0) > 0 {
 			return g
 		}
 	}
 	t.Fatal("1,000 handshakes at once were accepted")
 	return nil
+}
+
+// postpone returns when a QUIC client is told to return; 0 = it is not refused.
+func (g *admitter) postpone(now time.Time, from netip.Addr, least time.Duration) time.Duration {
+	_, retry := g.queue(now, from, least)
+	return retry
 }
 
 func TestPublisherGetsThroughAStorm(t *testing.T) {

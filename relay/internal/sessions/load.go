@@ -18,6 +18,7 @@ const busyInterval = 100 * time.Millisecond
 
 // WatchLoad measures how busy the relay is, until ctx ends.
 func (t *Table) WatchLoad(ctx context.Context) error {
+	defer t.admitter.reset() // nobody else would let the waiting clients go on
 	var load admission.Load
 	cpus := proc.FindCPUs()
 	for range timing.Ticks(ctx, busyInterval) {
@@ -30,7 +31,9 @@ func (t *Table) WatchLoad(ctx context.Context) error {
 		usage := t.usage(cpus, c)
 		busy, cause := load.Observe(usage)
 		t.ObserveLoad(time.Now(), busy, cause, c)
-		t.admitter.paceBy(joins.Reading{Usage: usage, Busy: busy, Cause: cause, Rule: ruleOf(c)})
+		for range t.admitter.paceBy(joins.Reading{Usage: usage, Busy: busy, Cause: cause, Rule: ruleOf(c)}) {
+			t.refusedHandshake()
+		}
 	}
 	return nil
 }
@@ -38,7 +41,7 @@ func (t *Table) WatchLoad(ctx context.Context) error {
 // ObserveLoad takes a reading of busy, and logs when that saturates the relay or ends it.
 func (t *Table) ObserveLoad(now time.Time, busy float64, cause admission.Cause, c *conf.Admission) {
 	before := t.admitter.state(now)
-	if !t.admitter.observe(now, busy, ruleOf(c)) {
+	if !t.admitter.observe(now, busy, cause, ruleOf(c)) {
 		return
 	}
 	if before.Saturated {

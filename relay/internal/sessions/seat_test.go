@@ -40,7 +40,7 @@ func TestHandshakeLimit(t *testing.T) {
 	for _, c := range []struct{ limit, before uint64 }{{0, 1000}, {10, 5}, {1, 1}} {
 		var g admitter
 		g.configure(conf.Admission{Handshakes: c.limit})
-		g.observe(now, 1, admission.Rule{Busy: 0.85})
+		g.observe(now, 1, admission.CPU, admission.Rule{Busy: 0.85})
 		free := uint64(0)
 		for free < 1000 && !g.unproven(now) && !g.flooded(now, netip.Addr{}) {
 			free++
