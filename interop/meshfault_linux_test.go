@@ -99,6 +99,28 @@ func TestMeshCut(t *testing.T) {
 	}
 }
 
+// TestMeshCutBehindRust cuts the link before moq-relay, which notices only after its idle timeout. Our relay behind it
+// sees that the frames have stopped, and takes its other route. It asserts on time, so it runs alone.
+func TestMeshCutBehindRust(t *testing.T) {
+	m, links := startHosts(t, map[string]testrelay.Plan{
+		"o": {}, "a": {Kind: testrelay.Rust, Dials: []string{"o"}}, "b": {Dials: []string{"o?cost=5"}},
+		"e": {Dials: []string{"a", "b?cost=5"}},
+	}, nil)
+	name := testproc.Unique("cam")
+	testrelay.Publish(t, m["o"].Relay, name)
+	m.AwaitEverywhere(t, name)
+	m.AwaitWay(t, m["e"], name, "o", "a", "e")
+	v := testrelay.Watch(t, m["e"].Relay, name)
+	v.Await(t, 3*testrelay.StreamRate)
+
+	cut := time.Now()
+	links["a-o"].Cut()
+	m.AwaitWay(t, m["e"], name, "o", "b", "e")
+	v.Await(t, testrelay.StreamRate)
+	v.Intact(t)
+	gap(t, v, "behind moq-relay", cut, 2*rerouted)
+}
+
 // gap checks the longest time without a frame that ended after start.
 func gap(t *testing.T, v testrelay.Viewer, where string, start time.Time, most time.Duration) {
 	t.Helper()
