@@ -51,7 +51,9 @@ func TestFullLink(t *testing.T) {
 
 	before, rate := switches(t, edge), 0.6*1.05*loadBytesPerSecond // with the headers of packets
 	wire.Down.Reshape(netpath.Shape{Delay: oneWay, Rate: rate, Queue: int(rate / 5)})
-	share := load.inTime(t, settle, narrowFor)
+	load.count(settle, narrowFor)
+	edge.Process.AwaitLog(t, "link is full") // now, since later lines push it out of the tail
+	share := load.inTime(t)
 	moves := switches(t, edge) - before
 	t.Logf("%.2f %% of the frames in time, %.0f switches", 100*share, moves)
 	if share < 0.99 || moves > 120 {
@@ -61,7 +63,6 @@ func TestFullLink(t *testing.T) {
 	if capacity < rate/2 || capacity > 1.3*rate || edge.Figure(t, "link_overloads_total") == 0 {
 		t.Errorf("the relay reports a capacity of %.0f bytes a second or no overload, want about %.0f", capacity, rate)
 	}
-	edge.Process.AwaitLog(t, "link is full")
 
 	if testtool.Long {
 		wire.Reshape(netpath.Shape{Delay: oneWay})
@@ -161,12 +162,16 @@ func (l *steadyLoad) await(t *testing.T, d time.Duration) {
 	})
 }
 
-// inTime returns the share of the frames that arrive within a second, of those that are sent between two times from now.
-func (l *steadyLoad) inTime(t *testing.T, from, until time.Duration) float64 {
-	t.Helper()
+// count selects the frames that are sent between two times from now.
+func (l *steadyLoad) count(from, until time.Duration) {
 	now := l.now()
 	l.from.Store(now + from.Microseconds())
 	l.until.Store(now + until.Microseconds())
-	l.await(t, until+time.Second)
+}
+
+// inTime waits for the selected frames, and returns the share of them that has arrived within a second.
+func (l *steadyLoad) inTime(t *testing.T) float64 {
+	t.Helper()
+	l.await(t, time.Duration(l.until.Load()-l.now())*time.Microsecond+time.Second)
 	return float64(l.timely.Load()) / float64(l.sent.Load())
 }
