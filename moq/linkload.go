@@ -22,8 +22,8 @@ const burstTime = 5 * time.Second
 type linkLoad struct {
 	stated      route.Link // the link as the session describes it
 	estimator   capacity.Estimator
-	sample      capacity.Sample            // the next one
-	deliveredAt time.Time                  // when it last brought media
+	sample      capacity.Sample            // what the estimator takes next
+	deliveredAt time.Time                  // when the link last brought media
 	listed      bool                       // the neighbour is in monitor.links
 	onCapacity  func(before, after uint64) // see OnCapacity; nil = none
 }

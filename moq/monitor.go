@@ -36,7 +36,7 @@ type monitor struct {
 	sampled   time.Time                // zero while there are no flows
 	rated     time.Time
 	reported  time.Time    // when the table was last told the bitrates
-	newRates  bool         // a flow has got its first bitrate since then
+	newRates  bool         // a flow has a first bitrate that the table has not been told
 	links     []*Neighbour // the relays whose links have flows or a measured capacity
 	overloads uint64       // see Origin.LinkOverloads
 	onSwitch  func(Switch)
@@ -58,9 +58,9 @@ type flow struct {
 	flowed   bool          // they have
 	stall    time.Duration // the longest gap that has ended within gapWindow, or the last one
 	stallEnd time.Time
-	began    time.Time // when it got its readers
-	tried    time.Time // when another route was last tried because it had stopped
-	switched time.Time // when it last changed its route
+	began    time.Time // when the flow got its readers
+	tried    time.Time // when another route was last tried because the flow had stopped
+	switched time.Time // when the flow last changed its route
 	forgive  bool      // its lag so far does not count
 	bitrate  bitrate
 	pending  *Switch // whose gap is not over yet

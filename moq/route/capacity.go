@@ -20,7 +20,7 @@ type bookings struct {
 	average  uint64   // of the known rates, or the last one; it is assumed for names whose rate is unknown
 	settled  entrySet // admitted names that were overflow before, and so have shown that they cannot leave
 	overflow entrySet // names that stay on the link without being admitted, as of the last balance
-	excess   uint64   // the rates of those together
+	excess   uint64   // the rates of the overflow together
 	full     bool     // there is no room for an average name, as of the last balance
 
 	trialEnds instant // until when the last change of the capacity lets refused names return; 0 = it has never changed

@@ -52,7 +52,7 @@ type Table struct {
 	backlog   []*entry // names that wait to be reviewed, the next ones last
 	carried   entrySet // names that are pulled through us, asked for or sought
 	limited   []*link  // links with a capacity
-	balanceAt instant  // when the next reservation on one of those ends
+	balanceAt instant  // when the next reservation on a link with a capacity ends
 	unhealthy map[*link]struct{}
 	arrivals  uint64
 	hops      []uint64 // buffer for building lists

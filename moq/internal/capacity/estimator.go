@@ -93,18 +93,18 @@ type Estimator struct {
 	capacity   uint64    // in bit/s; 0 = none
 	full       overload  // what was measured when the link was last full
 	step       uint64    // the last raise of the load; 0 = there has been none since the overload
-	raisedFrom uint64    // the load before that raise
+	raisedFrom uint64    // the load before the last raise
 	raiseAt    time.Time // when the next raise is due
 	failures   int       // how often the link has been full since it last had no capacity
 	futile     bool      // the last round of shedding has not helped
-	excuses    int       // how often in a row the link has been excused for that reason
+	excuses    int       // how often in a row the link has been excused because shedding did not help
 }
 
 // overload is what was measured while a link was full, in bit/s.
 type overload struct {
 	delivered uint64
 	demand    uint64 // what all flows needed
-	average   uint64 // what one of them needed
+	average   uint64 // what an average flow needed
 }
 
 // Capacity returns the measured capacity in bit/s; 0 = none.

@@ -43,7 +43,7 @@ type costs struct {
 	covariance [kinds]vector
 
 	counts vector  // since the last observation
-	used   float64 // the CPU time that they took together, in seconds
+	used   float64 // the CPU time since the last observation, in seconds
 }
 
 // firstDoubt is the standard deviation of each cost before anything is known.
