@@ -4,7 +4,6 @@ import (
 	"bytes"
 	"context"
 	"errors"
-	"fmt"
 	"io"
 	"testing"
 	"testing/synctest"
@@ -210,9 +209,10 @@ func TestDatagramsNeverBlock(t *testing.T) {
 			t.Fatalf("received %q, %v", b, err)
 		}
 		p.line.Cut()
+		datagram := make([]byte, 1000) // the congestion window has room for thousands of tiny ones
 		start, dropped := time.Now(), 0
-		for i := range 2000 {
-			switch err := p.server.SendDatagram(fmt.Append(nil, i)); {
+		for range 2000 {
+			switch err := p.server.SendDatagram(datagram); {
 			case errors.Is(err, core.ErrDatagramDropped):
 				dropped++
 			case err != nil:
