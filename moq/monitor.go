@@ -283,7 +283,6 @@ func (o *Origin) overdueLocked(s sample, now time.Time) []route.Change {
 	}
 	changes := o.table.Starved(now, s.path, starved)
 	if starved && f.behind && !o.monitor.trusting {
-		changes = append(changes, o.table.FallenBehind(now, s.path)...)
 		changes = append(changes, o.tryOtherRouteLocked(s, now)...)
 	}
 	return changes

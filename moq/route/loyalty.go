@@ -1,9 +1,6 @@
 package route
 
-import (
-	"slices"
-	"time"
-)
+import "time"
 
 const (
 	// standbyDelay is how long the routes to a publisher have to be down before another one takes over. Viewers
@@ -87,21 +84,4 @@ func (e *entry) avoidNarrow(now instant) {
 			e.avoid(r.neighbour(), tooSlow, now)
 		}
 	}
-}
-
-// FallenBehind reports that the media of a name was steady and is now far behind. If its publisher has just taken over from
-// a standby, its uplink counts as slow even though it passes its probes. That is not repeated at its next return, since
-// the publisher may send in bursts.
-func (t *Table) FallenBehind(now time.Time, name string) []Change {
-	at, e := t.epoch.at(now), t.names[name]
-	if e == nil || at >= e.loyalty.from {
-		return nil
-	}
-	r := e.current()
-	if r == nil || !r.direct() || slices.ContainsFunc(e.silences, func(d silence) bool { return d.source == r.neighbour() }) {
-		return nil
-	}
-	e.avoid(r.neighbour(), tooSlow, at)
-	e.observe(r, mediaStopped, at)
-	return t.review(nil, e, at, true)
 }
