@@ -74,7 +74,7 @@ func (o *Origin) LinkOverloads() uint64 {
 func (n *Neighbour) Shared() bool { return n.Relays() && n.flows.Load() > 1 }
 
 // NoteProbe reports what a probe has shown: how many bytes have arrived since the last one, and whether the link is
-// queueing or losing packets. That tells a full link from one further upstream.
+// queueing, losing packets or held back by flow control. That tells a full link from one further upstream.
 func (n *Neighbour) NoteProbe(now time.Time, bytes uint64, strained bool) {
 	n.wireBytes.Add(bytes)
 	if strained {

@@ -37,6 +37,10 @@ func (r *Relay) dial(ctx context.Context, req cluster.Request) (cluster.Dialled,
 		return cluster.Dialled{}, err
 	}
 	cfg := r.m.dialConfig(func() net.PacketConn { return l.listen(r) })
+	if l.window > 0 {
+		cfg.QUIC = transport.DefaultQUIC()
+		cfg.QUIC.InitialConnectionReceiveWindow, cfg.QUIC.MaxConnectionReceiveWindow = l.window, l.window
+	}
 	if !r.m.counted() {
 		return cluster.DialClient(client.Config{
 			Dial: cfg, Versions: *cmp.Or(l.speaks, &r.m.speaks), Origin: r.origin, Limits: r.m.limits(),

@@ -24,6 +24,7 @@ type Link struct {
 	back     string       // what to pays; "" = cost
 	settings *peers.Entry // replace cost; nil = none
 	capacity uint64
+	window   uint64 // the dialling relay's flow control window, in bytes; 0 = the default
 	renewals int
 	upstream bool
 	speaks   *protocol.Versions // nil = those of the mesh

@@ -27,7 +27,7 @@ type scriptLink struct {
 func (j *judge) addLink(name string, args simscript.Args) *scriptLink {
 	l := &scriptLink{Link: j.m.addLink(name), healthySince: never}
 	l.cost, l.capacity, l.upstream = args["cost"], uint64(args.Int("cap", 0)), args.On("upstream")
-	l.back = args["back"]
+	l.back, l.window = args["back"], uint64(args.Int("window", 0))
 	l.speaks = new(j.versions(args))
 	l.delay, l.apply = time.Duration(args.Int("ms", 20))*time.Millisecond, l.set
 	l.set(l.line())

@@ -54,7 +54,7 @@ type verb struct {
 var verbs = map[string]verb{
 	"set": {true, nothing, "tracks layout fps gop size key audio chat catalog n spread proto protect gossip api public " +
 		"gap drain alarms stall loop rest still settle tail quick resets switches"},
-	"link":  {true, listedLink, "cost back ms proto cap upstream"},
+	"link":  {true, listedLink, "cost back ms proto cap upstream window"},
 	"relay": {true, oneRelay, "cache unprobed"},
 
 	"pub":    {false, someRelays, "for cost crash proto"},

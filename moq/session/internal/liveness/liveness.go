@@ -53,6 +53,7 @@ type Sample struct {
 	Overdue bool   // media that comes over the link is
 	Missed  int64  // packets of the peer that were lost in the interval, less those that arrived after all
 	Bytes   uint64 // that have arrived in it
+	Window  uint64 // the most bytes that the peer can send in a round trip; 0 = unknown
 }
 
 // Detector judges one link. The zero value is healthy. It counts intervals and not time, so a stall
@@ -76,9 +77,13 @@ type Detector struct {
 // Health returns the last verdict.
 func (d *Detector) Health() route.Health { return d.health }
 
-// Strained reports whether a sample shows a queue or a loss, as a link does that is full.
+// Strained reports whether the last sample shows a sign of a full link: a queue, a loss, or a peer that sends about as much
+// as flow control allows. Credit is renewed in steps, so the peer never gets to use the whole window.
 func (d *Detector) Strained(s Sample) bool {
-	return s.Missed > 0 || s.RTT > d.baseline+max(shortestQueue, d.baseline/10)
+	queued := s.RTT > d.baseline+max(shortestQueue, d.baseline/10)
+	perSecond := d.bytes * (1 - lossFade) / Interval.Seconds()
+	blocked := s.Window > 0 && perSecond*s.RTT.Seconds() >= float64(s.Window)/2
+	return queued || s.Missed > 0 || blocked
 }
 
 // Resume is called when probing begins again after a pause.

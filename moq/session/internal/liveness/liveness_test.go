@@ -95,6 +95,20 @@ func TestSharedLinkMayShed(t *testing.T) {
 	}
 }
 
+func TestStrainOfFlowControl(t *testing.T) {
+	const bytesPerRoundTrip = 8000
+	for window, want := range map[uint64]bool{0: false, 10_000: true, 100_000: false} {
+		var d Detector
+		s := Sample{Heard: true, RTT: 2 * Interval, Bytes: bytesPerRoundTrip / 2, Window: window}
+		for range 2 * time.Second / Interval {
+			d.Take(time.Time{}, s)
+		}
+		if got := d.Strained(s); got != want {
+			t.Errorf("with a window of %d bytes: strained is %v, want %v", window, got, want)
+		}
+	}
+}
+
 func TestChokedLink(t *testing.T) {
 	for name, c := range map[string]struct {
 		sample Sample

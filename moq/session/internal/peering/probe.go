@@ -75,6 +75,7 @@ func (r *prober) probe(ctx context.Context) bool {
 			Shared:  r.n.Shared(),
 			Overdue: r.n.Overdue(time.Now()),
 			Missed:  int64(stats.PacketsMissed - last.PacketsMissed), Bytes: stats.BytesReceived - last.BytesReceived,
+			Window: stats.ReceiveWindow,
 		}
 		last = stats
 		closely = r.p.Access.Peer || sample.Overdue
