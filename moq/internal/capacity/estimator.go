@@ -46,6 +46,8 @@ const (
 	tolerance = 10
 	// A link that delivers catchUpAbove percent of what its flows need is working off a burst, and is not too narrow.
 	catchUpAbove = 103
+	// A measurement was wrong if the link then works off its backlog at refutedAbove percent of that rate.
+	refutedAbove = 150
 )
 
 // state is what an estimator is doing.
@@ -67,14 +69,14 @@ type Sample struct {
 	Bits     uint64 // what the flows have received
 	WireBits uint64 // all that has arrived, with packet headers and data that was no longer wanted
 	Flows    []Flow // Take changes this slice
-	Strained bool   // the link has recently queued or lost packets
+	Strained bool   // the link has recently queued or lost packets, or used up its flow control window
 	Warned   bool   // the neighbour has begun to announce trouble on the route of a flow, which may have left since
 }
 
 // Estimator measures one link. The zero value knows no capacity.
 //
 //  1. The capacity appears or falls only while flows lag, and at most once in drainTime.
-//  2. Without lag it rises at most once in shortestHold, unless the link has recovered.
+//  2. Once the backlog has drained, it rises at most once in shortestHold, unless the link has recovered.
 //  3. Without lag it is forgotten within minutes.
 //
 // TestInvariants checks these with random samples.
@@ -87,7 +89,8 @@ type Estimator struct {
 	until      time.Time     // when the link is judged next, or an excuse ends
 	delay      time.Duration // the mean delay of the flows when the state began
 	window     window
-	strainedAt time.Time // when the link last queued or lost packets
+	peak       peak      // since the link was last full
+	strainedAt time.Time // when the link was last strained
 	troubledAt time.Time // when flows last lagged or had a surcharge
 
 	capacity   uint64    // in bit/s; 0 = none
@@ -103,6 +106,7 @@ type Estimator struct {
 // overload is what was measured while a link was full, in bit/s.
 type overload struct {
 	delivered uint64
+	shedAt    uint64 // what it delivered when broadcasts were shed; later measurements do not change it
 	demand    uint64 // what all flows needed
 	average   uint64 // what an average flow needed
 }
@@ -121,6 +125,9 @@ func (e *Estimator) Take(now time.Time, s Sample) {
 	if now.After(e.window.begins) {
 		e.window.bits += s.Bits
 		e.window.wireBits += s.WireBits
+	}
+	if e.state == draining {
+		e.peak.add(now, s.WireBits)
 	}
 	if s.Strained {
 		e.strainedAt = now
@@ -235,6 +242,10 @@ func (e *Estimator) takeDraining(now time.Time, found evidence) {
 	case !found.lagging:
 		e.excuses = 0
 		e.full.delivered = max(e.full.delivered, delivered)
+		if e.peak.rate > percent(e.full.shedAt, refutedAbove) { // the link was slow for a moment, as when its round trip rises
+			e.full.delivered = max(e.full.delivered, e.peak.rate)
+			e.capacity = max(e.capacity, e.peak.rate)
+		}
 		e.enter(steady, now, 0, found)
 	case delivered > percent(e.full.delivered, 100+tolerance): // the sender had not adapted yet, or the link has widened
 		e.full.delivered = delivered
@@ -255,7 +266,8 @@ func (e *Estimator) takeDraining(now time.Time, found evidence) {
 
 func (e *Estimator) shed(now time.Time, delivered uint64, found evidence) {
 	deficit := found.load - min(delivered, found.load)
-	e.full, e.step = overload{delivered, found.load, found.average}, 0
+	e.full = overload{delivered: delivered, shedAt: delivered, demand: found.load, average: found.average}
+	e.step, e.peak = 0, peak{part: window{begins: now}}
 	margin := percent(deficit, deficitShare) + percent(percent(delivered, found.newShare), burstShare)
 	e.capacity = max(delivered-min(margin, delivered/2), 1)
 	e.enter(draining, now, drainTime, found)

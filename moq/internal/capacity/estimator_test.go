@@ -14,10 +14,11 @@ const (
 // link is a model: equal flows share it fairly, and as many of them use it as the estimator admits.
 type link struct {
 	Estimator
-	now     time.Time
-	offered int     // flows that would rather use this link
-	width   uint64  // in bit/s
-	backlog float64 // of each flow, in seconds
+	now      time.Time
+	offered  int     // flows that would rather use this link
+	width    uint64  // in bit/s
+	backlog  float64 // of each flow, in seconds
+	leftover uint64  // what still arrives for flows that have left, in bit/s
 
 	upstream float64 // if not 0, the share of its rate that a bottleneck further upstream leaves each flow
 	foreign  bool
@@ -43,6 +44,7 @@ func (l *link) run(d time.Duration) (moves int, worst float64) {
 		sent := min(l.backlog+tick.Seconds(), speed*tick.Seconds())
 		l.backlog = min(l.backlog+tick.Seconds()-sent, 5)
 		s := Sample{Bits: uint64(sent * flowRate * float64(n)), Strained: l.backlog > 0 && l.upstream == 0}
+		s.WireBits = s.Bits + l.leftover/uint64(time.Second/tick)
 		for range n {
 			s.Flows = append(s.Flows, Flow{Rate: flowRate, Delay: time.Duration(l.backlog * float64(time.Second)), Foreign: l.foreign})
 		}
@@ -75,6 +77,21 @@ func TestShedsOnceAndComesBack(t *testing.T) {
 		if recovered.flows() < l.offered {
 			t.Errorf("phase %d: %d flows five minutes after the link has recovered", phase, recovered.flows())
 		}
+	}
+}
+
+func TestSlowMomentIsCorrected(t *testing.T) {
+	l := newLink()
+	l.width = 20 * flowRate
+	for l.Capacity() == 0 {
+		l.run(tick)
+	}
+	l.width, l.leftover = 70*flowRate, 40*flowRate
+	l.run(time.Second)
+	l.leftover = 0
+	l.run(drainTime)
+	if n := l.flows(); n < 40 || n > 70 {
+		t.Errorf("%d flows on a link that carried 20 for a moment, and 70 since", n)
 	}
 }
 
