@@ -34,11 +34,9 @@ const (
 	shortestHold, longestHold = 30 * time.Second, time.Minute
 	// If shedding does not help, lasting lag is ignored for shortestExcuse, and twice as long each time.
 	shortestExcuse, longestExcuse = 2 * time.Minute, time.Hour
-	// A link that has delivered recoveredAbove percent of the measured rate has recovered, and waits only quickHold.
-	// If it is strained, that takes surelyRecoveredAbove.
-	recoveredAbove, surelyRecoveredAbove, quickHold = 125, 250, 5 * time.Second
-	// smallStep is a raise in percent of the measured rate. Raises double once the link carries more than that rate.
-	smallStep = 4
+	// smallStep is a raise in percent of the measured rate. Raises double once the link carries more than that rate, and
+	// grow fourfold once it carries recoveredAbove percent of it without strain.
+	smallStep, recoveredAbove = 4, 125
 	// The backlog of a full link grows with its deficit. So that it can drain, the capacity lies below the measured rate
 	// by deficitShare percent of the deficit, and by burstShare percent of what new flows get, but not by more than half.
 	deficitShare, burstShare = 8, 30
@@ -76,7 +74,7 @@ type Sample struct {
 // Estimator measures one link. The zero value knows no capacity.
 //
 //  1. The capacity appears or falls only while flows lag, and at most once in drainTime.
-//  2. Once the backlog has drained, it rises at most once in shortestHold, unless the link has recovered.
+//  2. Once the backlog has drained, it rises at most once in shortestHold.
 //  3. Without lag it is forgotten within minutes.
 //
 // TestInvariants checks these with random samples.
@@ -90,7 +88,6 @@ type Estimator struct {
 	delay      time.Duration // the mean delay of the flows when the state began
 	window     window
 	peak       peak      // since the link was last full
-	strainedAt time.Time // when the link was last strained
 	troubledAt time.Time // when flows last lagged or had a surcharge
 
 	capacity   uint64    // in bit/s; 0 = none
@@ -129,9 +126,6 @@ func (e *Estimator) Take(now time.Time, s Sample) {
 	if e.state == draining {
 		e.peak.add(now, s.WireBits)
 	}
-	if s.Strained {
-		e.strainedAt = now
-	}
 	quorum := 2 // a single flow may have a slow publisher
 	if e.step > 0 || e.state == draining {
 		quorum = 1
@@ -147,7 +141,7 @@ func (e *Estimator) Take(now time.Time, s Sample) {
 	case s.Warned && found.lagging && e.state <= measuring:
 		e.enter(excused, now, upstreamTime, found)
 	case e.state == steady:
-		e.takeSteady(now, found)
+		e.takeSteady(now, found, s.Strained)
 	case e.state == measuring:
 		e.takeMeasuring(now, found, s.Strained)
 	case e.state == excused && now.Sub(e.troubledAt) >= upstreamTime:
@@ -168,34 +162,27 @@ func (e *Estimator) enter(s state, now time.Time, lasts time.Duration, found evi
 	}
 }
 
-func (e *Estimator) takeSteady(now time.Time, found evidence) {
+func (e *Estimator) takeSteady(now time.Time, found evidence, strained bool) {
 	switch {
 	case found.lagging && e.step > 0: // our own trial is the likely cause
 		e.enter(measuring, now, measureTime, found)
 	case found.lagging:
 		e.enter(measuring, now, measureTime+time.Duration(found.upstream)*hopTime, found)
-	case e.capacity == 0, now.Before(e.raiseAt) && !e.recovered(now):
+	case e.capacity == 0, now.Before(e.raiseAt):
 	case e.step > max(found.load, e.full.demand): // nothing has taken up the last step
 		*e = Estimator{Jitter: e.Jitter}
 	default:
-		e.raise(now, found)
+		e.raise(now, found, strained)
 	}
-}
-
-// recovered reports whether the link has carried much more than it did when it was full. That measurement can have been
-// too low, which shows in a queue.
-func (e *Estimator) recovered(now time.Time) bool {
-	above := uint64(recoveredAbove)
-	if now.Sub(e.strainedAt) < quickHold {
-		above = surelyRecoveredAbove
-	}
-	return now.Sub(e.window.begins) >= quickHold && e.window.rate(now) > percent(e.full.delivered, above)
 }
 
 // raise makes room for one more step. Steps stay small while the link may still be as narrow as it was.
-func (e *Estimator) raise(now time.Time, found evidence) {
+func (e *Estimator) raise(now time.Time, found evidence, strained bool) {
 	takenUp := found.load > e.raisedFrom+e.step/2
-	if !takenUp || found.load > e.full.delivered {
+	switch {
+	case found.load > percent(e.full.delivered, recoveredAbove) && !strained:
+		e.step *= 4
+	case !takenUp || found.load > e.full.delivered:
 		e.step *= 2
 	}
 	e.raisedFrom = found.load

@@ -138,7 +138,6 @@ func TestInvariants(t *testing.T) {
 			l.foreign = random.IntN(2) == 0
 			for range 1 + random.IntN(600) {
 				before, was := l.Capacity(), l.state
-				recovered := l.window.rate(l.now) > percent(l.full.delivered, recoveredAbove-tolerance)
 				l.run(tick)
 				switch after := l.Capacity(); {
 				case after > 0 && (before == 0 || after < before):
@@ -147,7 +146,7 @@ func TestInvariants(t *testing.T) {
 					}
 					fell = l.now
 				case after > before && was == steady:
-					if !recovered && (l.now.Sub(rose) < shortestHold || l.now.Sub(fell) < shortestHold) {
+					if l.now.Sub(rose) < shortestHold || l.now.Sub(fell) < shortestHold {
 						t.Fatalf("seed %d: a raise %v after the last, and %v after a fall", seed, l.now.Sub(rose), l.now.Sub(fell))
 					}
 					rose = l.now
