@@ -22,10 +22,10 @@ const burstTime = 5 * time.Second
 type linkLoad struct {
 	stated      route.Link // the link as the session describes it
 	estimator   capacity.Estimator
-	sample      capacity.Sample            // what the estimator takes next
-	deliveredAt time.Time                  // when the link last brought media
-	listed      bool                       // the neighbour is in monitor.links
-	onCapacity  func(before, after uint64) // see OnCapacity; nil = none
+	sample      capacity.Sample              // what the estimator takes next
+	deliveredAt time.Time                    // when the link last brought media
+	listed      bool                         // the neighbour is in monitor.links
+	onCapacity  func(bits uint64, full bool) // see OnCapacity; nil = none
 }
 
 // link returns the link with the lower of its stated and its measured capacity.
@@ -42,9 +42,9 @@ func (l *linkLoad) full(now time.Time) bool {
 	return l.estimator.Congested(now) && now.Sub(l.deliveredAt) < pause/2
 }
 
-// OnCapacity sets a function that is told each change of the link's measured capacity, in bit/s; 0 = none. It must not
-// block or call back.
-func (n *Neighbour) OnCapacity(f func(before, after uint64)) {
+// OnCapacity sets a function that is told each change of the link's measured capacity, in bit/s; 0 = none. full says
+// that the link has just been found to be full. The function must not block or call back.
+func (n *Neighbour) OnCapacity(f func(bits uint64, full bool)) {
 	n.o.mu.Lock()
 	defer n.o.mu.Unlock()
 	n.load.onCapacity = f
@@ -161,13 +161,14 @@ func (o *Origin) estimateLocked(now time.Time) (changes []route.Change) {
 		if measured == before || n.left {
 			continue
 		}
-		if measured > 0 && (before == 0 || measured < before) {
+		full := measured > 0 && (before == 0 || measured < before)
+		if full {
 			o.monitor.overloads++
 		}
 		changes = append(changes, o.reportRatesLocked(now)...)
 		changes = append(changes, o.table.SetLink(now, n.id, l.link())...)
 		if report := l.onCapacity; report != nil {
-			o.moves = append(o.moves, func() { report(before, measured) })
+			o.moves = append(o.moves, func() { report(measured, full) })
 		}
 	}
 	o.monitor.links = slices.DeleteFunc(o.monitor.links, func(n *Neighbour) bool { return !n.load.listed })

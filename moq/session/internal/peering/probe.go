@@ -104,13 +104,13 @@ func (r *prober) report(before, health route.Health) {
 }
 
 // reportCapacity logs a change of the link's measured capacity.
-func (p *Peer) reportCapacity(before, after uint64) {
+func (p *Peer) reportCapacity(bits uint64, full bool) {
 	switch {
-	case after == 0:
+	case bits == 0:
 		p.Log.Info("link is no longer full")
-	case before == 0 || after < before:
-		p.Log.Warn("link is full; broadcasts that do not fit take other routes if they can", "capacity_bps", after)
+	case full:
+		p.Log.Warn("link is full; broadcasts that do not fit take other routes if they can", "capacity_bps", bits)
 	default:
-		p.Log.Debug("link is tried with more broadcasts", "capacity_bps", after)
+		p.Log.Debug("link is tried with more broadcasts", "capacity_bps", bits)
 	}
 }
