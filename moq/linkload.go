@@ -22,10 +22,10 @@ const burstTime = 5 * time.Second
 type linkLoad struct {
 	stated      route.Link // the link as the session describes it
 	estimator   capacity.Estimator
-	sample      capacity.Sample              // what the estimator takes next
-	deliveredAt time.Time                    // when the link last brought media
-	listed      bool                         // the neighbour is in monitor.links
-	onCapacity  func(bits uint64, full bool) // see OnCapacity; nil = none
+	sample      capacity.Sample      // what the estimator takes next
+	deliveredAt time.Time            // when the link last brought media
+	listed      bool                 // the neighbour is in monitor.links
+	onCapacity  func(CapacityChange) // see OnCapacity; nil = none
 }
 
 // link returns the link with the lower of its stated and its measured capacity.
@@ -42,9 +42,15 @@ func (l *linkLoad) full(now time.Time) bool {
 	return l.estimator.Congested(now) && now.Sub(l.deliveredAt) < pause/2
 }
 
-// OnCapacity sets a function that is told each change of the link's measured capacity, in bit/s; 0 = none. full says
-// that the link has just been found to be full. The function must not block or call back.
-func (n *Neighbour) OnCapacity(f func(bits uint64, full bool)) {
+// CapacityChange is a change of a link's measured capacity.
+type CapacityChange struct {
+	Capacity uint64 // in bit/s; 0 = none
+	Full     bool   // the link has just been found to be full
+	Futile   bool   // shedding has not helped, so the link's lag is ignored for some minutes
+}
+
+// OnCapacity sets a function that is told each change of the link's measured capacity. It must not block or call back.
+func (n *Neighbour) OnCapacity(f func(CapacityChange)) {
 	n.o.mu.Lock()
 	defer n.o.mu.Unlock()
 	n.load.onCapacity = f
@@ -149,6 +155,7 @@ func (o *Origin) estimateLocked(now time.Time) (changes []route.Change) {
 	for _, n := range o.monitor.links {
 		l := &n.load
 		l.sample.WireBits = 8 * n.wireBytes.Swap(0)
+		l.sample.RTT = time.Duration(n.rtt.Load())
 		l.sample.Strained = now.Sub(time.Unix(0, n.strainedAt.Load())) < strainMemory
 		if l.sample.Bits > 0 {
 			l.deliveredAt = now
@@ -161,14 +168,15 @@ func (o *Origin) estimateLocked(now time.Time) (changes []route.Change) {
 		if measured == before || n.left {
 			continue
 		}
-		full := measured > 0 && (before == 0 || measured < before)
-		if full {
+		change := CapacityChange{Capacity: measured, Futile: l.estimator.Excused()}
+		change.Full = measured > 0 && (before == 0 || measured < before)
+		if change.Full {
 			o.monitor.overloads++
 		}
 		changes = append(changes, o.reportRatesLocked(now)...)
 		changes = append(changes, o.table.SetLink(now, n.id, l.link())...)
 		if report := l.onCapacity; report != nil {
-			o.moves = append(o.moves, func() { report(measured, full) })
+			o.moves = append(o.moves, func() { report(change) })
 		}
 	}
 	o.monitor.links = slices.DeleteFunc(o.monitor.links, func(n *Neighbour) bool { return !n.load.listed })

@@ -64,11 +64,12 @@ const (
 
 // Sample describes a link since the last sample.
 type Sample struct {
-	Bits     uint64 // what the flows have received
-	WireBits uint64 // all that has arrived, with packet headers and data that was no longer wanted
-	Flows    []Flow // Take changes this slice
-	Strained bool   // the link has recently queued or lost packets, or used up its flow control window
-	Warned   bool   // the neighbour has begun to announce trouble on the route of a flow, which may have left since
+	Bits     uint64        // what the flows have received
+	WireBits uint64        // all that has arrived, with packet headers and data that was no longer wanted
+	Flows    []Flow        // Take changes this slice
+	RTT      time.Duration // the link's round trip without a queue; 0 = unknown
+	Strained bool          // the link has recently queued or lost packets, or used up its flow control window
+	Warned   bool          // the neighbour has begun to announce trouble on the route of a flow, which may have left since
 }
 
 // Estimator measures one link. The zero value knows no capacity.
@@ -82,12 +83,14 @@ type Estimator struct {
 	// Jitter is added to each hold, so that relays behind one bottleneck do not return together.
 	Jitter time.Duration
 
+	rtt        time.Duration // of the last sample
 	state      state
 	began      time.Time     // when the state began
 	until      time.Time     // when the link is judged next, or an excuse ends
 	delay      time.Duration // the mean delay of the flows when the state began
 	window     window
 	peak       peak      // since the link was last full
+	laggedAt   time.Time // when flows last lagged
 	troubledAt time.Time // when flows last lagged or had a surcharge
 
 	capacity   uint64    // in bit/s; 0 = none
@@ -117,14 +120,18 @@ func (e *Estimator) Congested(now time.Time) bool {
 	return e.state != steady || now.Sub(e.troubledAt) < upstreamTime
 }
 
+// Excused reports whether the link's lag is ignored because shedding has not helped.
+func (e *Estimator) Excused() bool { return e.state == excused && e.excuses > 0 }
+
 // Take adds a sample. Call it about ten times a second while the link has flows or a capacity.
 func (e *Estimator) Take(now time.Time, s Sample) {
+	e.rtt = s.RTT
 	if now.After(e.window.begins) {
 		e.window.bits += s.Bits
 		e.window.wireBits += s.WireBits
 	}
 	if e.state == draining {
-		e.peak.add(now, s.WireBits)
+		e.peak.add(now, s.WireBits, e.stretched(measureTime))
 	}
 	quorum := 2 // a single flow may have a slow publisher
 	if e.step > 0 || e.state == draining {
@@ -133,6 +140,9 @@ func (e *Estimator) Take(now time.Time, s Sample) {
 	found := examine(s.Flows, quorum)
 	if e.step > 0 && s.Strained && found.slow { // just above its capacity, a link delays only a few flows at a time
 		found.lagging = true
+	}
+	if found.lagging {
+		e.laggedAt = now
 	}
 	if found.lagging || found.surcharged || s.Warned {
 		e.troubledAt = now
@@ -155,19 +165,25 @@ func (e *Estimator) Take(now time.Time, s Sample) {
 	}
 }
 
+// stretched lengthens one of the times for measuring and draining on a link with a long round trip. A sender can deliver its
+// whole window in one burst, so a measurement has to cover two round trips.
+func (e *Estimator) stretched(d time.Duration) time.Duration {
+	return time.Duration(float64(d) * max(1, float64(2*e.rtt)/float64(measureTime)))
+}
+
 func (e *Estimator) enter(s state, now time.Time, lasts time.Duration, found evidence) {
 	e.state, e.began, e.until, e.delay, e.window = s, now, now.Add(lasts), found.delay, window{begins: now}
 	if s == draining {
-		e.window.begins = now.Add(handOverTime)
+		e.window.begins = now.Add(e.stretched(handOverTime))
 	}
 }
 
 func (e *Estimator) takeSteady(now time.Time, found evidence, strained bool) {
 	switch {
 	case found.lagging && e.step > 0: // our own trial is the likely cause
-		e.enter(measuring, now, measureTime, found)
+		e.enter(measuring, now, e.stretched(measureTime), found)
 	case found.lagging:
-		e.enter(measuring, now, measureTime+time.Duration(found.upstream)*hopTime, found)
+		e.enter(measuring, now, e.stretched(measureTime+time.Duration(found.upstream)*hopTime), found)
 	case e.capacity == 0, now.Before(e.raiseAt):
 	case e.step > max(found.load, e.full.demand): // nothing has taken up the last step
 		*e = Estimator{Jitter: e.Jitter}
@@ -198,13 +214,14 @@ func (e *Estimator) raise(now time.Time, found evidence, strained bool) {
 func (e *Estimator) takeMeasuring(now time.Time, found evidence, strained bool) {
 	delivered := e.window.usable(now)
 	fallingBehind := found.delay > e.delay+e.delay*tolerance/100 || delivered < percent(found.load, 100-2*tolerance)
+	burstGap := e.stretched(measureTime) - measureTime // each burst of a long link ends the lag for a moment
 	switch {
-	case !found.lagging:
+	case !found.lagging && now.Sub(e.laggedAt) >= burstGap:
 		e.enter(steady, now, 0, found)
-	case now.Before(e.until) || !found.slow:
-	case !strained && (!found.foreign || now.Sub(e.began) < drainTime): // the bottleneck is for a relay upstream to deal with
+	case now.Before(e.until) || !found.lagging || !found.slow:
+	case !strained && (!found.foreign || now.Sub(e.began) < e.stretched(drainTime)): // the bottleneck is for a relay upstream to deal with
 	case e.window.rate(now) >= percent(found.load, catchUpAbove):
-		e.enter(measuring, now, measureTime, found)
+		e.enter(measuring, now, e.stretched(measureTime), found)
 	case fallingBehind: // a longer path delays frames too, but only once
 		e.failures++
 		e.futile = false
@@ -213,8 +230,8 @@ func (e *Estimator) takeMeasuring(now time.Time, found evidence, strained bool) 
 		}
 		e.shed(now, delivered, found)
 	}
-	if e.state == measuring && now.Sub(e.window.begins) >= longestWindow {
-		e.window, e.until = window{begins: now}, now.Add(measureTime)
+	if e.state == measuring && now.Sub(e.window.begins) >= e.stretched(longestWindow) {
+		e.window, e.until = window{begins: now}, now.Add(e.stretched(measureTime))
 	}
 }
 
@@ -239,9 +256,9 @@ func (e *Estimator) takeDraining(now time.Time, found evidence) {
 		if found.load > e.capacity { // broadcasts could not leave; otherwise those that have would return into the backlog
 			e.capacity = max(e.capacity, percent(delivered, ShedAbove))
 		}
-		e.enter(draining, now, drainTime, found)
+		e.enter(draining, now, e.stretched(drainTime), found)
 	case delivered >= percent(e.full.delivered, 100-tolerance) || found.load <= percent(delivered, ShedAbove) || found.delay < e.delay/2:
-		e.enter(draining, now, drainTime, found) // the measurement was right, or the backlog is draining anyway
+		e.enter(draining, now, e.stretched(drainTime), found) // the measurement was right, or the backlog is draining anyway
 	case futile && e.futile: // after one such round, the link may only have narrowed further
 		*e = Estimator{Jitter: e.Jitter, excuses: e.excuses + 1, troubledAt: now}
 		e.enter(excused, now, backoff.After(e.excuses, shortestExcuse, longestExcuse), found)
@@ -257,7 +274,7 @@ func (e *Estimator) shed(now time.Time, delivered uint64, found evidence) {
 	e.step, e.peak = 0, peak{part: window{begins: now}}
 	margin := percent(deficit, deficitShare) + percent(percent(delivered, found.newShare), burstShare)
 	e.capacity = max(delivered-min(margin, delivered/2), 1)
-	e.enter(draining, now, drainTime, found)
+	e.enter(draining, now, e.stretched(drainTime), found)
 }
 
 func percent(rate, share uint64) uint64 { return rate * share / 100 }

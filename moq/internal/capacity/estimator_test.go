@@ -95,6 +95,30 @@ func TestSlowMomentIsCorrected(t *testing.T) {
 	}
 }
 
+// TestBurstsOfALongLink: flow control lets a link with a round trip of a second deliver once a second.
+func TestBurstsOfALongLink(t *testing.T) {
+	const width, rtt = 6 * flowRate, time.Second
+	for phase := range rtt / tick {
+		var e Estimator
+		for i := range 10 * time.Second / tick {
+			s := Sample{RTT: rtt, Strained: true}
+			if i%(rtt/tick) == phase {
+				s.Bits, s.WireBits = width, width
+			}
+			for range 10 {
+				s.Flows = append(s.Flows, Flow{Rate: flowRate, Delay: time.Second + i*tick})
+			}
+			e.Take(time.Unix(1e9, 0).Add(i*tick), s)
+			if c := e.Capacity(); c > percent(width, 100+tolerance) || c > 0 && c < percent(width, 100-2*tolerance) {
+				t.Fatalf("phase %d: a capacity of %d after %v, want about %d", phase, c, i*tick, width)
+			}
+		}
+		if e.Capacity() == 0 {
+			t.Errorf("phase %d: no capacity", phase)
+		}
+	}
+}
+
 func TestBottleneckUpstream(t *testing.T) {
 	l := newLink()
 	l.upstream = 0.6
@@ -108,7 +132,7 @@ func TestBottleneckUpstream(t *testing.T) {
 		t.Error("no other route is tried behind a foreign relay")
 	}
 	l.run(time.Minute)
-	if moves, _ := l.run(30 * time.Second); moves > 0 || l.flows() < l.offered {
+	if moves, _ := l.run(30 * time.Second); moves > 0 || l.flows() < l.offered || !l.Excused() {
 		t.Errorf("%d flows and %d more moves, although shedding has not helped", l.flows(), moves)
 	}
 }

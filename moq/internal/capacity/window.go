@@ -24,16 +24,16 @@ func (w window) perSecond(bits uint64, now time.Time) uint64 {
 	return uint64(float64(bits) / max(now.Sub(w.begins), time.Millisecond).Seconds())
 }
 
-// peak follows the highest usable rate that a link has kept up for measureTime.
+// peak follows the highest usable rate that a link has kept up for a whole period.
 type peak struct {
 	rate uint64 // in bit/s
 	part window
 }
 
 // add counts only what was on the wire, since flows get a burst whenever a lost packet is repaired.
-func (p *peak) add(now time.Time, wireBits uint64) {
+func (p *peak) add(now time.Time, wireBits uint64, period time.Duration) {
 	p.part.wireBits += wireBits
-	if now.Sub(p.part.begins) >= measureTime {
+	if now.Sub(p.part.begins) >= period {
 		p.rate, p.part = max(p.rate, p.part.usable(now)), window{begins: now}
 	}
 }

@@ -104,13 +104,15 @@ func (r *prober) report(before, health route.Health) {
 }
 
 // reportCapacity logs a change of the link's measured capacity.
-func (p *Peer) reportCapacity(bits uint64, full bool) {
+func (p *Peer) reportCapacity(c moq.CapacityChange) {
 	switch {
-	case bits == 0:
+	case c.Futile:
+		p.Log.Warn("broadcasts lag, but moving some off the link has not helped; all of them return to it")
+	case c.Capacity == 0:
 		p.Log.Info("link is no longer full")
-	case full:
-		p.Log.Warn("link is full; broadcasts that do not fit take other routes if they can", "capacity_bps", bits)
+	case c.Full:
+		p.Log.Warn("link is full; broadcasts that do not fit take other routes if they can", "capacity_bps", c.Capacity)
 	default:
-		p.Log.Debug("link is tried with more broadcasts", "capacity_bps", bits)
+		p.Log.Debug("link is tried with more broadcasts", "capacity_bps", c.Capacity)
 	}
 }
