@@ -274,10 +274,12 @@ func (o *Origin) overdueLocked(s sample, now time.Time) []route.Change {
 	if f.lone && late != (len(f.over) > 0) {
 		o.monitorLocked(s.path, o.names[s.path])
 	}
-	if !late || len(f.over) == 0 {
+	if len(f.over) == 0 {
 		return nil
 	}
-	f.over[0].lateAt.Store(now.UnixNano())
+	if late {
+		f.over[0].lateAt.Store(now.UnixNano())
+	}
 	if !starved && !s.advanced {
 		return nil
 	}

@@ -135,7 +135,8 @@ func (e *entry) hearsOfOutage() bool {
 }
 
 // Starved reports whether the media of a name has stopped, or is far behind. While it has and a link on its
-// route is suspect, the route counts as down, so that a standby can take over.
+// route is suspect, the route counts as down, so that a standby can take over. While media flows, a last route that
+// seems outdated is kept.
 func (t *Table) Starved(now time.Time, name string, on bool) []Change {
 	e := t.names[name]
 	if e == nil {
@@ -144,6 +145,8 @@ func (t *Table) Starved(now time.Time, name string, on bool) []Change {
 	at, media := t.epoch.at(now), mediaMayFlow
 	if on {
 		media = mediaStopped
+	} else {
+		e.extendTolerance(at)
 	}
 	if r := e.current(); r == nil || !e.observe(r, media, at) {
 		return nil

@@ -77,6 +77,14 @@ func (e *entry) awaitCorrections(now instant) (changed bool) {
 	return e.tolerated != before
 }
 
+// extendTolerance is called while media flows, which proves that the source is no leftover. The neighbour that contradicts it
+// may be behind an idle link that has died, and its correction would then never come.
+func (e *entry) extendTolerance(now instant) {
+	if e.tolerated != nil && e.tolerated.peer == e.serving.peer {
+		e.correctedBy = now.add(correctionTime)
+	}
+}
+
 // tolerateOne picks a route that has no other fault than seeming outdated. It prefers the source, because each move
 // would have to be announced to the relays on both routes.
 func (e *entry) tolerateOne() {
