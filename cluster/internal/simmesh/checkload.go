@@ -18,6 +18,8 @@ const (
 	trialEvery, trialTime = 30 * time.Second, 5 * time.Second
 	// Each broadcast has to get fairShare of an equal share of a link, in any period of shareTime or more.
 	fairShare, shareTime = 0.7, 30 * time.Second
+	// packetBits is the size of a full packet.
+	packetBits = 8 * 1400
 	// unlimited is the bandwidth of a link that is not narrow.
 	unlimited = math.MaxInt32
 )
@@ -193,9 +195,11 @@ func (j *judge) checkInTime() {
 // checkShares judges a viewer whose only way leads over a full link. equal is an equal share of that, in bit/s.
 func (j *judge) checkShares(v *scriptViewer, from time.Duration, equal int) {
 	gop := float64(j.settings.Int("gop", 10))
+	groupsPerSecond := float64(j.settings.Int("fps", 10)) / gop
+	sure := float64(equal) - groupsPerSecond*packetBits/2 // each group gets whole packets, so its share varies
 	for i, path := range j.paths {
 		due, arrived := j.countFrames(v.video(path), from, settleTime)
-		owed := min(1, float64(equal)/float64(j.settings.Bitrate(i)))
+		owed := min(1, sure/float64(j.settings.Bitrate(i)))
 		owed = math.Floor(owed*gop) / gop // the rest of a share goes into a frame that is never finished
 		if float64(arrived) < fairShare*owed*float64(due) {
 			j.fail(Unfair, "%s got %d of %d frames, where an equal share carries %.0f %%", v.label(v.video(path)), arrived, due, 100*owed)
