@@ -15,7 +15,13 @@ func (r *received) contradicts(other *received) bool {
 	id := r.link.ID
 	telling := r.hasMetrics && r.refused == Standby && (!r.fallback() || r.relays() > 1)
 	return telling && id != 0 && id != other.link.ID &&
-		slices.Contains(other.chain.hops, id) && !other.chain.continues(r.chain)
+		slices.Contains(other.chain.hops, id) && (!other.chain.continues(r.chain) || r.knowsOfFullLink(other))
+}
+
+// knowsOfFullLink reports whether r has the surcharge of a full link, which has not yet reached a longer route over the same hops.
+func (r *received) knowsOfFullLink(longer *received) bool {
+	complete := !r.fallback() && longer.hasMetrics && !longer.partial()
+	return complete && r.upstreamTrouble() == troubleFull && longer.upstreamTrouble() == noTrouble
 }
 
 // compareWithOthers is called after the route of a link was added or has changed.
