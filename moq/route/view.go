@@ -15,6 +15,7 @@ const (
 
 // calmTime is how long after the loss of its link an idle name announces no further route of the same price. If the relay
 // behind that link has died, its other neighbours notice at other times, and the name moves on from one to the next.
+// A dearer route is not held back, or two relays could keep a dead name alive for each other.
 const calmTime = 8 * time.Second
 
 // view is the serving route as readers see it. The route itself may have ended.
@@ -66,6 +67,9 @@ func (e *entry) show(now instant) {
 		e.calmUntil, e.announceAt = 0, min(e.announceAt, max(now, e.correctedBy))
 	}
 	actual := e.present()
+	if e.calmUntil != 0 && e.announceAt == e.calmUntil && actual.cold > e.shown.cold {
+		e.announceAt = min(e.announceAt, max(now.add(announceDelayWorse), e.correctedBy))
+	}
 	seen := actual
 	if e.shown.chain != nil && actual.chain != nil && !e.announceAt.past(now) && !actual.urgent(&e.shown) {
 		seen = e.shown
