@@ -17,8 +17,8 @@ import (
 	"github.com/moqmesh/moqmesh/moq/wire/lite"
 )
 
-// TestEndsAreCheap ends 100 broadcasts in a full mesh of real relays that share one core: first their publisher leaves,
-// then their relay is killed. Each is compared with announcing them.
+// TestEndsAreCheap ends 100 broadcasts in a full mesh of real relays that share one core, or two: first their
+// publisher leaves, then their relay is killed. Each is compared with announcing them.
 func TestEndsAreCheap(t *testing.T) {
 	sizes := []int{8}
 	if testtool.Long {
@@ -60,8 +60,12 @@ func startFullMesh(t *testing.T, size int) testrelay.Mesh {
 		}
 		return nil
 	})
+	cores := "0"
+	if size > 30 { // 50 idle relays already take two thirds of a core
+		cores = "0,1"
+	}
 	for _, r := range m {
-		testproc.Run(t, "taskset", exec.Command("taskset", "-a", "-p", "-c", "0", strconv.Itoa(r.Process.PID())))
+		testproc.Run(t, "taskset", exec.Command("taskset", "-a", "-p", "-c", cores, strconv.Itoa(r.Process.PID())))
 	}
 	return m
 }
@@ -114,7 +118,7 @@ func (m *meshMeter) bytes(t *testing.T) (sum float64) {
 // costOf runs change, and waits until each relay has a number of broadcasts and the mesh is quiet.
 func (m *meshMeter) costOf(t *testing.T, broadcasts float64, change func()) meshCost {
 	t.Helper()
-	const timeout, quiet = 2 * time.Minute, 0.1
+	const timeout, quiet = 6 * time.Minute, 0.1
 	bytes, cpu, began := m.bytes(t), m.cpu(t), time.Now()
 	change()
 	for _, r := range m.relays {
