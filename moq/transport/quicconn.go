@@ -142,16 +142,8 @@ func quicStats(c *quic.Conn) core.Stats {
 		RTT: q.SmoothedRTT, MinRTT: q.MinRTT, SendRate: rate, CongestionPhase: phase,
 		BytesSent: q.BytesSent, BytesLost: q.BytesLost, BytesReceived: q.BytesReceived,
 		PacketsSent: q.PacketsSent, PacketsLost: q.PacketsLost, PacketsReceived: q.PacketsReceived,
-		PacketsMissed: gaps, CountsMissed: counted, Acked: acked(c), ReceiveWindow: receiveWindow(c),
+		PacketsMissed: gaps, CountsMissed: counted, Acked: acked(c),
 	}
-}
-
-// receiveWindow returns Stats.ReceiveWindow, which only the quic-go that build/quic makes can tell.
-func receiveWindow(c *quic.Conn) uint64 {
-	if w, ok := any(c).(interface{ ReceiveWindow() uint64 }); ok {
-		return w.ReceiveWindow()
-	}
-	return 0
 }
 
 // flushTime is how long a closed connection remains to send the last data.

@@ -112,8 +112,6 @@ type Stats struct {
 	CountsMissed  bool
 	// Acked increases whenever the peer acknowledges a newer packet.
 	Acked uint64
-	// ReceiveWindow is the most bytes that the peer can send in one round trip.
-	ReceiveWindow uint64
 	// CongestionPhase is what the delay-based congestion controller is doing: startup, drain, cruise, up, down or
 	// compete. It is empty with any other controller.
 	CongestionPhase string

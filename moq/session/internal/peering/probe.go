@@ -58,6 +58,7 @@ func (r *prober) probe(ctx context.Context) bool {
 		return false
 	}
 	r.detector.Resume()
+	window := receiveWindow(conn)
 	last, closely := conn.Stats(), r.p.Access.Peer
 	// Unlike a ticker, a timer leaves a whole interval for the answer after we have been held up.
 	timer := time.NewTimer(liveness.Interval)
@@ -75,7 +76,7 @@ func (r *prober) probe(ctx context.Context) bool {
 			Shared:  r.n.Shared(),
 			Overdue: r.n.Overdue(time.Now()),
 			Missed:  int64(stats.PacketsMissed - last.PacketsMissed), Bytes: stats.BytesReceived - last.BytesReceived,
-			Window: stats.ReceiveWindow,
+			Window: window,
 		}
 		last = stats
 		closely = r.p.Access.Peer || sample.Overdue
@@ -90,6 +91,14 @@ func (r *prober) probe(ctx context.Context) bool {
 		timer.Reset(liveness.Interval)
 	}
 	return true
+}
+
+// receiveWindow returns the most bytes that the peer can send in one round trip; 0 = the transport cannot tell.
+func receiveWindow(conn core.Conn) uint64 {
+	if w, ok := conn.(interface{ ReceiveWindow() uint64 }); ok {
+		return w.ReceiveWindow()
+	}
+	return 0
 }
 
 func (r *prober) report(before, health route.Health) {
