@@ -196,10 +196,13 @@ func (j *judge) checkInTime() {
 func (j *judge) checkShares(v *scriptViewer, from time.Duration, equal int) {
 	gop := float64(j.settings.Int("gop", 10))
 	groupsPerSecond := float64(j.settings.Int("fps", 10)) / gop
-	sure := float64(equal) - groupsPerSecond*packetBits/2 // each group gets whole packets, so its share varies
 	for i, path := range j.paths {
 		due, arrived := j.countFrames(v.video(path), from, settleTime)
-		owed := min(1, sure/float64(j.settings.Bitrate(i)))
+		bitrate := float64(j.settings.Bitrate(i))
+		if spare := float64(equal) - bitrate/gop; spare < groupsPerSecond*packetBits/2 {
+			continue // groups get whole packets, so a share that barely carries their first frame often finishes none
+		}
+		owed := min(1, float64(equal)/bitrate)
 		owed = math.Floor(owed*gop) / gop // the rest of a share goes into a frame that is never finished
 		if float64(arrived) < fairShare*owed*float64(due) {
 			j.fail(Unfair, "%s got %d of %d frames, where an equal share carries %.0f %%", v.label(v.video(path)), arrived, due, 100*owed)
