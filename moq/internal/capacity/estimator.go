@@ -68,7 +68,7 @@ type Sample struct {
 	WireBits uint64        // all that has arrived, with packet headers and data that was no longer wanted
 	Flows    []Flow        // Take changes this slice
 	RTT      time.Duration // the link's round trip without a queue; 0 = unknown
-	Strained bool          // the link has recently queued or lost packets, or used up its flow control window
+	Strained bool          // the link has recently queued or lost packets, or been held back by flow control
 	Warned   bool          // the neighbour has begun to announce trouble on the route of a flow, which may have left since
 }
 
@@ -106,7 +106,7 @@ type Estimator struct {
 // overload is what was measured while a link was full, in bit/s.
 type overload struct {
 	delivered uint64
-	shedAt    uint64 // what it delivered when broadcasts were shed; later measurements do not change it
+	initial   uint64 // what the link delivered when broadcasts were shed; later measurements do not change it
 	demand    uint64 // what all flows needed
 	average   uint64 // what an average flow needed
 }
@@ -246,7 +246,7 @@ func (e *Estimator) takeDraining(now time.Time, found evidence) {
 	case !found.lagging:
 		e.excuses = 0
 		e.full.delivered = max(e.full.delivered, delivered)
-		if e.peak.rate > percent(e.full.shedAt, refutedAbove) { // the link was slow for a moment, as when its round trip rises
+		if e.peak.rate > percent(e.full.initial, refutedAbove) { // the link was slow for a moment, as when its round trip rises
 			e.full.delivered = max(e.full.delivered, e.peak.rate)
 			e.capacity = max(e.capacity, e.peak.rate)
 		}
@@ -270,7 +270,7 @@ func (e *Estimator) takeDraining(now time.Time, found evidence) {
 
 func (e *Estimator) shed(now time.Time, delivered uint64, found evidence) {
 	deficit := found.load - min(delivered, found.load)
-	e.full = overload{delivered: delivered, shedAt: delivered, demand: found.load, average: found.average}
+	e.full = overload{delivered: delivered, initial: delivered, demand: found.load, average: found.average}
 	e.step, e.peak = 0, peak{part: window{begins: now}}
 	margin := percent(deficit, deficitShare) + percent(percent(delivered, found.newShare), burstShare)
 	e.capacity = max(delivered-min(margin, delivered/2), 1)
