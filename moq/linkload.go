@@ -110,6 +110,7 @@ func (o *Origin) addLoadLocked(s sample, now time.Time) {
 		}
 		flow := capacity.Flow{Rate: f.bitrate.rate, Links: max(len(f.hops)-2, 0)} // the publisher and its relay come first
 		flow.New = now.Sub(f.began) < burstTime && f.switched.Before(f.began)
+		flow.Moved = now.Sub(f.switched) < capacity.MoveTime
 		announced := o.supplyLocked(f.path, n)
 		flow.Surcharged, flow.Foreign = announced.surcharged, announced.foreign
 		if s.delay > n.recoveryTime() && !f.forgive && n.load.stated.Health != route.Down {

@@ -17,6 +17,10 @@ const (
 	ShedAbove  = 95 // above this load, broadcasts are shed
 )
 
+// MoveTime is how long a link is not measured after most of its flows have come from another route. Its sender has to
+// find its rate first, and loses packets in doing so.
+const MoveTime = handOverTime
+
 // LongestPause is more than a link without lag waits for the next raise of its capacity.
 const LongestPause = longestHold + shortestHold
 
@@ -218,6 +222,8 @@ func (e *Estimator) takeMeasuring(now time.Time, found evidence, strained bool) 
 	switch {
 	case !found.lagging && now.Sub(e.laggedAt) >= burstGap:
 		e.enter(steady, now, 0, found)
+	case found.moved:
+		e.enter(measuring, now, max(e.until.Sub(now), e.stretched(measureTime)), found)
 	case now.Before(e.until) || !found.lagging || !found.slow:
 	case !strained && (!found.foreign || now.Sub(e.began) < e.stretched(drainTime)): // the bottleneck is for a relay upstream to deal with
 	case e.window.rate(now) >= percent(found.load, catchUpAbove):

@@ -2,6 +2,7 @@ package capacity
 
 import (
 	"math/rand/v2"
+	"slices"
 	"testing"
 	"time"
 )
@@ -92,6 +93,45 @@ func TestSlowMomentIsCorrected(t *testing.T) {
 	l.run(drainTime)
 	if n := l.flows(); n < 40 || n > 70 {
 		t.Errorf("%d flows on a link that carried 20 for a moment, and 70 since", n)
+	}
+}
+
+// lagging returns a sample of a strained link whose flows have the same delay, and which delivers a rate in bit/s.
+func lagging(flows int, f Flow, rate uint64) Sample {
+	bits := rate / uint64(time.Second/tick)
+	return Sample{Bits: bits, WireBits: bits, Flows: slices.Repeat([]Flow{f}, flows), Strained: true}
+}
+
+// TestIdleLinkGetsTimeToSpeedUp: eight flows move to a link that carries ten, but whose sender begins slowly.
+func TestIdleLinkGetsTimeToSpeedUp(t *testing.T) {
+	var e Estimator
+	backlog := 300 * time.Millisecond
+	for since := time.Duration(0); backlog > 0; since += tick {
+		rate := uint64(10 * flowRate)
+		if since < 700*time.Millisecond {
+			rate = 4 * flowRate
+		}
+		backlog += tick - tick*time.Duration(rate)/(8*flowRate)
+		e.Take(time.Unix(1e9, 0).Add(since), lagging(8, Flow{Rate: flowRate, Delay: backlog, Moved: since < MoveTime}, rate))
+		if c := e.Capacity(); c > 0 {
+			t.Fatalf("a capacity of %d after %v, on a link that is not too narrow", c, since)
+		}
+	}
+}
+
+// TestRepairedLossIsNoDelivery: flows get at once what has waited for a lost packet, although it crossed the link earlier.
+func TestRepairedLossIsNoDelivery(t *testing.T) {
+	const width = 6 * flowRate
+	var e Estimator
+	for i := range 2 * time.Second / tick {
+		s := lagging(10, Flow{Rate: flowRate, Delay: time.Second + i*tick}, width)
+		if i == 2 {
+			s.Bits *= 3
+		}
+		e.Take(time.Unix(1e9, 0).Add(i*tick), s)
+	}
+	if c := e.Capacity(); c == 0 || c > width {
+		t.Errorf("a capacity of %d, on a link that carries %d", c, width)
 	}
 }
 

@@ -15,6 +15,7 @@ type Flow struct {
 	Delay time.Duration // how far its frames have fallen behind their timestamps
 	Links int           // how many other links between relays it has crossed
 	New   bool          // it has begun in the last few seconds, with a burst from the cache
+	Moved bool          // it has come from another route within MoveTime
 	// Foreign: its route leads through a relay without our metrics, which may do nothing about a full link.
 	Foreign bool
 	// Surcharged: the neighbour announces trouble on its own route. The delay then says nothing about this link.
@@ -29,6 +30,7 @@ type evidence struct {
 	slow       bool          // a flow exceeds slowAbove
 	delay      time.Duration // the mean of all flows
 	newShare   uint64        // the flows that are new, in percent
+	moved      bool          // most flows have just come from another route
 	foreign    bool          // a lagging flow is foreign, and none has a surcharge
 	surcharged bool          // a flow has a surcharge
 	upstream   int           // the fewest other links that a lagging flow has crossed
@@ -40,7 +42,7 @@ type evidence struct {
 // the sign of a full link is that most of the n largest flows lag, for some n. Slow publishers rarely look like that.
 func examine(flows []Flow, quorum int) evidence {
 	var e evidence
-	lagging, rated, fresh := 0, 0, 0
+	lagging, rated, fresh, moved := 0, 0, 0, 0
 	for i, f := range flows {
 		if f.Surcharged {
 			e.surcharged, f.Delay, flows[i].Delay = true, 0, 0
@@ -49,6 +51,9 @@ func examine(flows []Flow, quorum int) evidence {
 		e.delay += f.Delay / time.Duration(len(flows))
 		if f.New {
 			fresh++
+		}
+		if f.Moved {
+			moved++
 		}
 		if f.Rate > 0 {
 			rated++
@@ -64,6 +69,7 @@ func examine(flows []Flow, quorum int) evidence {
 		e.foreign = e.foreign || f.Foreign
 	}
 	e.foreign = e.foreign && !e.surcharged
+	e.moved = 2*moved > len(flows)
 	e.newShare = uint64(100 * fresh / max(len(flows), 1))
 	e.average = e.load / uint64(max(rated, 1))
 	e.load += uint64(len(flows)-rated) * e.average

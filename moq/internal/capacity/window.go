@@ -11,13 +11,22 @@ type window struct {
 	bits, wireBits uint64
 }
 
+// received returns what the flows have received of the bits that crossed the link in the window. They get older ones too
+// when a lost packet is repaired.
+func (w window) received() uint64 {
+	if w.wireBits == 0 { // the link is not probed
+		return w.bits
+	}
+	return min(w.bits, w.wireBits)
+}
+
 // rate returns what the flows have received, in bit/s.
-func (w window) rate(now time.Time) uint64 { return w.perSecond(w.bits, now) }
+func (w window) rate(now time.Time) uint64 { return w.perSecond(w.received(), now) }
 
 // usable returns what the flows could have received. That is more while the link carries what was queued for
 // broadcasts that have left, or data waits for a lost packet.
 func (w window) usable(now time.Time) uint64 {
-	return w.perSecond(max(w.bits, percent(w.wireBits, leastPayload)), now)
+	return w.perSecond(max(w.received(), percent(w.wireBits, leastPayload)), now)
 }
 
 func (w window) perSecond(bits uint64, now time.Time) uint64 {
