@@ -226,7 +226,7 @@ func (e *Estimator) takeMeasuring(now time.Time, found evidence, strained bool) 
 		e.enter(measuring, now, max(e.until.Sub(now), e.stretched(measureTime)), found)
 	case now.Before(e.until) || !found.lagging || !found.slow:
 	case !strained && (!found.foreign || now.Sub(e.began) < e.stretched(drainTime)): // the bottleneck is for a relay upstream to deal with
-	case e.window.rate(now) >= catchUpRate(found):
+	case e.window.rate(now) >= percent(found.load, catchUpAbove):
 		e.enter(measuring, now, e.stretched(measureTime), found)
 	case fallingBehind: // a longer path delays frames too, but only once
 		e.failures++
@@ -239,13 +239,6 @@ func (e *Estimator) takeMeasuring(now time.Time, found evidence, strained bool) 
 	if e.state == measuring && now.Sub(e.window.begins) >= e.stretched(longestWindow) {
 		e.window, e.until = window{begins: now}, now.Add(e.stretched(measureTime))
 	}
-}
-
-// catchUpRate returns the least rate at which a lagging link is not too narrow. It has to work off the burst of new flows
-// within drainTime, since their viewers see nothing in time until then.
-func catchUpRate(found evidence) uint64 {
-	burst := float64(percent(found.load, found.newShare)) * found.delay.Seconds()
-	return percent(found.load, catchUpAbove) + uint64(burst/drainTime.Seconds())
 }
 
 // takeDraining checks that shedding has helped. A full link keeps delivering at its capacity, so the remaining flows get

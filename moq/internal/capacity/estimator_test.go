@@ -119,20 +119,6 @@ func TestIdleLinkGetsTimeToSpeedUp(t *testing.T) {
 	}
 }
 
-// TestBurstOfACrowd: ten new flows begin with groups from the cache. A link sheds if that would take long to work off.
-func TestBurstOfACrowd(t *testing.T) {
-	for width, sheds := range map[uint64]bool{12 * flowRate: true, 25 * flowRate: false} {
-		var e Estimator
-		for i := range time.Second / tick {
-			delay := time.Second + i*tick // the oldest groups come first
-			e.Take(time.Unix(1e9, 0).Add(i*tick), lagging(10, Flow{Rate: flowRate, Delay: delay, New: true}, width))
-		}
-		if c := e.Capacity(); sheds != (c > 0) || c > 10*flowRate {
-			t.Errorf("a link that carries %d has the capacity %d", width, c)
-		}
-	}
-}
-
 // TestRepairedLossIsNoDelivery: flows get at once what has waited for a lost packet, although it crossed the link earlier.
 func TestRepairedLossIsNoDelivery(t *testing.T) {
 	const width = 6 * flowRate
@@ -144,7 +130,7 @@ func TestRepairedLossIsNoDelivery(t *testing.T) {
 		}
 		e.Take(time.Unix(1e9, 0).Add(i*tick), s)
 	}
-	if c := e.Capacity(); c == 0 || c > width {
+	if c := e.Capacity(); c == 0 || c > percent(width, 100+tolerance) {
 		t.Errorf("a capacity of %d, on a link that carries %d", c, width)
 	}
 }

@@ -12,12 +12,12 @@ type window struct {
 }
 
 // received returns what the flows have received of the bits that crossed the link in the window. They get older ones too
-// when a lost packet is repaired.
+// when a lost packet is repaired. Probes count the wire, and a short window can miss one, hence the tolerance.
 func (w window) received() uint64 {
 	if w.wireBits == 0 { // the link is not probed
 		return w.bits
 	}
-	return min(w.bits, w.wireBits)
+	return min(w.bits, percent(w.wireBits, 100+tolerance))
 }
 
 // rate returns what the flows have received, in bit/s.
