@@ -11,8 +11,9 @@ type window struct {
 	bits, wireBits uint64
 }
 
-// received returns what the flows have received of the bits that crossed the link in the window. They get older ones too
-// when a lost packet is repaired. Probes count the wire, and a short window can miss one, hence the tolerance.
+// received returns the bits that the flows have received, limited to what has crossed the link in the window. When a lost
+// packet is repaired, flows also get data that crossed it earlier. The limit has a tolerance because wireBits grows only
+// at each probe, and so can be a tenth short after half a second.
 func (w window) received() uint64 {
 	if w.wireBits == 0 { // the link is not probed
 		return w.bits
