@@ -53,6 +53,10 @@ type Account struct {
 	// and when the new owner can first have a token, in Unix milliseconds; "" stands for all.
 	// Broadcasts that began there earlier must not be served from a cache.
 	Handovers map[string]int64 `json:"handovers,omitempty"`
+	// MaxBroadcasts is how many broadcasts the account may publish at one relay; nil = the relay's default.
+	MaxBroadcasts *int64 `json:"max_broadcasts,omitempty"`
+	// MaxPublishBPS is how many bits per second its publishers together may send to one relay; nil = no limit.
+	MaxPublishBPS *int64 `json:"max_publish_bps,omitempty"`
 }
 
 // MaxScopeFile is the longest scope file that is read, in bytes.

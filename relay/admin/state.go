@@ -1,6 +1,10 @@
 package admin
 
-import "time"
+import (
+	"time"
+
+	"github.com/moqmesh/moqmesh/internal/controlapi/apitypes"
+)
 
 // State is the state of a relay.
 type State struct {
@@ -32,6 +36,8 @@ type State struct {
 	ScopeRev  uint64    `json:"scope_rev"`       // of the scope file in force; 0 = none
 	// Boundaries: it keeps the token of a stream out of the streams below it. Relays up to 0.3.0 do not.
 	Boundaries bool `json:"boundaries,omitempty"`
+	// Shortages lists the shared limits that have recently run out.
+	Shortages []apitypes.Shortage `json:"shortages,omitempty"`
 }
 
 // MaxLinks limits the links in a State.

@@ -40,6 +40,8 @@ type ServiceReport struct {
 	Seatless map[string]int64 `json:"seatless,omitempty" doc:"those of them without a token, by scope of the account"`
 	Tokens   []string         `json:"tokens,omitzero" required:"false" maxItems:"100000" doc:"ids of the tokens of the others; absent = as before"`
 
+	Shortages []Shortage `json:"shortages,omitempty" maxItems:"32" doc:"shared limits that have run out in the last 30 s"`
+
 	_ struct{} `additionalProperties:"true"` // a newer service may say more
 }
 
@@ -49,6 +51,12 @@ type ServiceOrders struct {
 	Public  *PublicRules `json:"public,omitempty" doc:"for an HLS server; absent = this instance does not know"`
 
 	Transcode *TranscodeRules `json:"transcode,omitempty" doc:"for a transcoder; absent = it keeps those that it has"`
+	Sending   *SendingRules   `json:"sending,omitempty" doc:"for an ingest; absent = it keeps those that it has"`
+}
+
+// SendingRules say how much accounts may send to an ingest.
+type SendingRules struct {
+	Accounts map[string]SendLimits `json:"accounts,omitempty" doc:"the accounts that have limits of their own, by scope"`
 }
 
 // TranscodeRules say which broadcasts transcoders stand by for.

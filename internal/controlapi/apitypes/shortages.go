@@ -1,0 +1,17 @@
+package apitypes
+
+// MaxShortages limits the shortages in one report.
+const MaxShortages = 32
+
+// Shortage says that a limit which accounts share has recently run out, and which account had to give way. Under
+// max-min fairness, that is the account that uses the most.
+type Shortage struct {
+	Resource string `json:"resource" maxLength:"32" doc:"what ran out, such as memory, cache, encoders or connections"`
+	Scope    string `json:"scope" maxLength:"200" doc:"the account that was refused or cut back"`
+}
+
+// SendLimits limit what the publishers of an account send to one relay or ingest.
+type SendLimits struct {
+	Broadcasts *int64 `json:"max_broadcasts,omitempty" doc:"broadcasts at once; absent = the default"`
+	BPS        *int64 `json:"max_publish_bps,omitempty" doc:"bits per second of all its broadcasts together; absent = no limit"`
+}
