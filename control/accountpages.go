@@ -8,7 +8,7 @@ import (
 	"github.com/moqmesh/moqmesh/control/internal/accountuse"
 	"github.com/moqmesh/moqmesh/control/internal/ledger"
 	"github.com/moqmesh/moqmesh/control/internal/onair"
-	"github.com/moqmesh/moqmesh/control/store"
+	"github.com/moqmesh/moqmesh/control/internal/store"
 )
 
 // How much the pages of accounts and streams read and show.

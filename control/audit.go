@@ -13,7 +13,7 @@ import (
 	"strings"
 	"time"
 
-	"github.com/moqmesh/moqmesh/control/store"
+	"github.com/moqmesh/moqmesh/control/internal/store"
 	"github.com/moqmesh/moqmesh/control/web"
 	"github.com/moqmesh/moqmesh/internal/controlapi/apitypes"
 )

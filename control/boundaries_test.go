@@ -11,7 +11,7 @@ import (
 	"github.com/moqmesh/moqmesh/control/fleet"
 	"github.com/moqmesh/moqmesh/control/heartbeat"
 	"github.com/moqmesh/moqmesh/control/internal/ownership"
-	"github.com/moqmesh/moqmesh/control/store"
+	"github.com/moqmesh/moqmesh/control/internal/store"
 )
 
 func TestOperatorIsToldOfExposedStreams(t *testing.T) {

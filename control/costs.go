@@ -11,8 +11,8 @@ import (
 
 	"github.com/moqmesh/moqmesh/control/internal/costs"
 	"github.com/moqmesh/moqmesh/control/internal/ledger"
+	"github.com/moqmesh/moqmesh/control/internal/store"
 	"github.com/moqmesh/moqmesh/control/internal/tracker"
-	"github.com/moqmesh/moqmesh/control/store"
 	"github.com/moqmesh/moqmesh/internal/controlapi/apitypes"
 )
 

@@ -17,7 +17,7 @@ import (
 	"go.uber.org/goleak"
 
 	"github.com/moqmesh/moqmesh/control/conf"
-	"github.com/moqmesh/moqmesh/control/store"
+	"github.com/moqmesh/moqmesh/control/internal/store"
 	"github.com/moqmesh/moqmesh/internal/test/testlog"
 )
 

@@ -8,7 +8,7 @@ import (
 	"strings"
 
 	"github.com/moqmesh/moqmesh/control/internal/access"
-	"github.com/moqmesh/moqmesh/control/store"
+	"github.com/moqmesh/moqmesh/control/internal/store"
 	"github.com/moqmesh/moqmesh/internal/controlapi/apitypes"
 )
 

@@ -12,7 +12,7 @@ import (
 	"testing"
 
 	"github.com/moqmesh/moqmesh/control/fleet"
-	"github.com/moqmesh/moqmesh/control/store"
+	"github.com/moqmesh/moqmesh/control/internal/store"
 )
 
 // TestAlertsOutliveAKill: undelivered alerts are sent once by the next process, with the same ids, and the history is

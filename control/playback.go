@@ -7,8 +7,8 @@ import (
 	"time"
 
 	"github.com/moqmesh/moqmesh/control/internal/playback"
+	"github.com/moqmesh/moqmesh/control/internal/store"
 	"github.com/moqmesh/moqmesh/control/internal/tracker"
-	"github.com/moqmesh/moqmesh/control/store"
 	"github.com/moqmesh/moqmesh/internal/controlapi/apitypes"
 )
 

@@ -8,7 +8,7 @@ import (
 	"sync"
 	"time"
 
-	"github.com/moqmesh/moqmesh/control/store"
+	"github.com/moqmesh/moqmesh/control/internal/store"
 )
 
 // maxOffline is how long tokens are renewed without reading the store. Other instances may have closed them since.

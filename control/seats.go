@@ -9,8 +9,8 @@ import (
 	"github.com/moqmesh/moqmesh/control/internal/access"
 	"github.com/moqmesh/moqmesh/control/internal/agentdocs"
 	"github.com/moqmesh/moqmesh/control/internal/limits"
+	"github.com/moqmesh/moqmesh/control/internal/store"
 	"github.com/moqmesh/moqmesh/control/internal/tracker"
-	"github.com/moqmesh/moqmesh/control/store"
 )
 
 // viewerAPI has the handlers for viewers: seats and renewals.

@@ -5,7 +5,7 @@ import (
 	"time"
 
 	"github.com/moqmesh/moqmesh/control/internal/agentdocs"
-	"github.com/moqmesh/moqmesh/control/store"
+	"github.com/moqmesh/moqmesh/control/internal/store"
 )
 
 // KeyLead is how long relays know a new key before tokens are signed with it.

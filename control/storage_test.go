@@ -16,7 +16,7 @@ import (
 	"time"
 
 	"github.com/moqmesh/moqmesh/control/heartbeat"
-	"github.com/moqmesh/moqmesh/control/store"
+	"github.com/moqmesh/moqmesh/control/internal/store"
 )
 
 // TestAlertOutlivesARestart: an undelivered alert is raised again by the next process, a delivered one is not.

@@ -4,7 +4,7 @@ import (
 	"context"
 
 	"github.com/moqmesh/moqmesh/control/internal/access"
-	"github.com/moqmesh/moqmesh/control/store"
+	"github.com/moqmesh/moqmesh/control/internal/store"
 	"github.com/moqmesh/moqmesh/internal/controlapi/apitypes"
 )
 

@@ -4,7 +4,7 @@ import (
 	"context"
 	"time"
 
-	"github.com/moqmesh/moqmesh/control/store"
+	"github.com/moqmesh/moqmesh/control/internal/store"
 	"github.com/moqmesh/moqmesh/internal/timing"
 )
 

@@ -6,7 +6,7 @@ import (
 	"testing/synctest"
 	"time"
 
-	"github.com/moqmesh/moqmesh/control/store"
+	"github.com/moqmesh/moqmesh/control/internal/store"
 )
 
 // TestPlacesOutliveAnOutage: hidden pages ask once a minute, and a little later after a failure. After a restart they

@@ -14,7 +14,7 @@ import (
 	"github.com/google/go-cmp/cmp"
 
 	"github.com/moqmesh/moqmesh/control/heartbeat"
-	"github.com/moqmesh/moqmesh/control/store"
+	"github.com/moqmesh/moqmesh/control/internal/store"
 	"github.com/moqmesh/moqmesh/internal/test/golden"
 	"github.com/moqmesh/moqmesh/token"
 )
@@ -65,7 +65,7 @@ func moveToNow(t *testing.T, at string) (by time.Duration) {
 // tokens.
 func TestReleasedStores(t *testing.T) {
 	for _, schema := range []string{"schema-1", "schema-9", "schema-17", "schema-23"} {
-		t.Run(schema, func(t *testing.T) { testReleasedStore(t, "store/testdata/"+schema+"/") })
+		t.Run(schema, func(t *testing.T) { testReleasedStore(t, "internal/store/testdata/"+schema+"/") })
 	}
 }
 

@@ -22,7 +22,7 @@ func invoke(t *testing.T, in string, args ...string) (status int, out, err strin
 func TestCommands(t *testing.T) {
 	dir := t.TempDir()
 	at := func(name string) string { return filepath.Join(dir, name) }
-	first, err := os.ReadFile("../../control/store/testdata/schema-1/backup.jsonl")
+	first, err := os.ReadFile("../../control/internal/store/testdata/schema-1/backup.jsonl")
 	if err != nil {
 		t.Fatal(err)
 	}

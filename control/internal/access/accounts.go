@@ -6,7 +6,7 @@ import (
 	"errors"
 	"strings"
 
-	"github.com/moqmesh/moqmesh/control/store"
+	"github.com/moqmesh/moqmesh/control/internal/store"
 )
 
 // ErrDenied stands for a missing, wrong or unsuitable credential. Callers are not told which.

@@ -5,7 +5,7 @@ import (
 	"time"
 
 	"github.com/moqmesh/moqmesh/control/heartbeat"
-	"github.com/moqmesh/moqmesh/control/store"
+	"github.com/moqmesh/moqmesh/control/internal/store"
 )
 
 // TestLaggingInstanceTakesNobodyBack: an agent with a newer revision from another instance keeps it until the store was

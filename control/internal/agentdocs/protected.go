@@ -2,7 +2,7 @@ package agentdocs
 
 import (
 	"github.com/moqmesh/moqmesh/cluster/peers"
-	"github.com/moqmesh/moqmesh/control/store"
+	"github.com/moqmesh/moqmesh/control/internal/store"
 )
 
 // maxProtectedBytes keeps a list of peers below the 1 MiB that relays read, even if JSON escapes every byte.

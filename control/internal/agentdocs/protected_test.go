@@ -7,7 +7,7 @@ import (
 	"testing"
 
 	"github.com/moqmesh/moqmesh/cluster/peers"
-	"github.com/moqmesh/moqmesh/control/store"
+	"github.com/moqmesh/moqmesh/control/internal/store"
 )
 
 func TestProtectedPathsAreBounded(t *testing.T) {

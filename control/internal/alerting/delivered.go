@@ -7,7 +7,7 @@ import (
 	"time"
 
 	"github.com/moqmesh/moqmesh/control/fleet"
-	"github.com/moqmesh/moqmesh/control/store"
+	"github.com/moqmesh/moqmesh/control/internal/store"
 )
 
 // An instance that is not the leader checks every followPeriod which of its pending alerts were delivered, and every

@@ -5,7 +5,7 @@ import (
 	"errors"
 	"time"
 
-	"github.com/moqmesh/moqmesh/control/store"
+	"github.com/moqmesh/moqmesh/control/internal/store"
 )
 
 // senderNote names the note with the last time that an instance with a webhook was running.

@@ -8,8 +8,8 @@ import (
 	"time"
 
 	"github.com/moqmesh/moqmesh/control/internal/alerting"
+	"github.com/moqmesh/moqmesh/control/internal/store"
 	"github.com/moqmesh/moqmesh/control/internal/tracker"
-	"github.com/moqmesh/moqmesh/control/store"
 )
 
 // storeTime limits how long one step may use the store.

@@ -6,8 +6,8 @@ import (
 	"errors"
 	"time"
 
+	"github.com/moqmesh/moqmesh/control/internal/store"
 	"github.com/moqmesh/moqmesh/control/selection"
-	"github.com/moqmesh/moqmesh/control/store"
 	"github.com/moqmesh/moqmesh/internal/timing"
 )
 

@@ -6,7 +6,7 @@ import (
 	"sync"
 	"time"
 
-	"github.com/moqmesh/moqmesh/control/store"
+	"github.com/moqmesh/moqmesh/control/internal/store"
 )
 
 type holdingKey struct {

@@ -6,7 +6,7 @@ import (
 	"time"
 
 	"github.com/moqmesh/moqmesh/control/internal/quota"
-	"github.com/moqmesh/moqmesh/control/store"
+	"github.com/moqmesh/moqmesh/control/internal/store"
 )
 
 // allowances know how much of their limits accounts use. There is one for each account with a limit that viewers have

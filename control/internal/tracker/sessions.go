@@ -3,7 +3,7 @@ package tracker
 import (
 	"time"
 
-	"github.com/moqmesh/moqmesh/control/store"
+	"github.com/moqmesh/moqmesh/control/internal/store"
 	"github.com/moqmesh/moqmesh/internal/controlapi/tokenid"
 )
 

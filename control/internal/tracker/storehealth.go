@@ -5,7 +5,7 @@ import (
 	"time"
 
 	"github.com/moqmesh/moqmesh/control/fleet"
-	"github.com/moqmesh/moqmesh/control/store"
+	"github.com/moqmesh/moqmesh/control/internal/store"
 )
 
 // errNoAccounts means that relays have accounts and the store has none: it is the wrong store, or a new one.

@@ -14,8 +14,8 @@ import (
 	"time"
 
 	"github.com/moqmesh/moqmesh/control/internal/delivery"
+	"github.com/moqmesh/moqmesh/control/internal/store"
 	"github.com/moqmesh/moqmesh/control/internal/webhook"
-	"github.com/moqmesh/moqmesh/control/store"
 	"github.com/moqmesh/moqmesh/internal/test/testtool"
 )
 
