@@ -10,7 +10,6 @@ import (
 	"github.com/moqmesh/moqmesh/archive/internal/server"
 	"github.com/moqmesh/moqmesh/internal/config"
 	"github.com/moqmesh/moqmesh/internal/logging"
-	"github.com/moqmesh/moqmesh/internal/proc"
 	"github.com/moqmesh/moqmesh/internal/service"
 	"github.com/moqmesh/moqmesh/internal/service/expiry"
 )
@@ -24,7 +23,6 @@ func Main() {
 	if os.Getenv("GOGC") == "" {
 		debug.SetGCPercent(gcPercent)
 	}
-	proc.LimitHeap()
 	service.Main(run)
 }
 

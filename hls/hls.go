@@ -8,14 +8,12 @@ import (
 	"github.com/moqmesh/moqmesh/internal/build"
 	"github.com/moqmesh/moqmesh/internal/config"
 	"github.com/moqmesh/moqmesh/internal/logging"
-	"github.com/moqmesh/moqmesh/internal/proc"
 	"github.com/moqmesh/moqmesh/internal/service"
 	"github.com/moqmesh/moqmesh/internal/service/expiry"
 )
 
 // Main runs the program moqmesh-hls, and exits.
 func Main() {
-	proc.LimitHeap()
 	service.Main(run)
 }
 

@@ -113,7 +113,7 @@ func New(cfg conf.Relay, opts Options) (*Relay, error) {
 	if cfg.Cluster.ID != nil {
 		id = *cfg.Cluster.ID
 	}
-	r.cache, r.memory, r.heap = moq.NewCache(0), proc.ReadMemory, proc.ReadHeap
+	r.cache, r.memory, r.heap = moq.NewCache(0), proc.ReadOwnMemory, proc.ReadHeap
 	r.cache.Advance(r.started) // keepCache goes on with that
 	r.origin = moq.NewRoutedOrigin(route.Config{Self: id, MaxHops: cfg.Cluster.MaxHops, Linger: cfg.Cluster.Linger}, r.cache)
 	r.scopes.origin = r.origin

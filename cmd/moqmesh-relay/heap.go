@@ -42,7 +42,7 @@ func tuneHeap(ctx context.Context) {
 	defer debug.SetGCPercent(percent) // as they were
 	defer debug.SetMemoryLimit(limit)
 	for {
-		memory, _ := proc.ReadMemory() // unknown: none to spare, and no limit
+		memory, _ := proc.ReadOwnMemory() // unknown: none to spare, and no limit
 		if next := percentFor(proc.ReadHeap().Live, memory.Total); next != percent && os.Getenv("GOGC") == "" {
 			debug.SetGCPercent(next)
 			percent = next

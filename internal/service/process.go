@@ -13,6 +13,8 @@ import (
 	"strings"
 	"sync/atomic"
 	"syscall"
+
+	"github.com/moqmesh/moqmesh/internal/proc"
 )
 
 // Process is what a program gets from the operating system. Tests fill in what they need.
@@ -42,8 +44,9 @@ func (p *Process) LookupEnv(name string) (string, bool) {
 const Supervised = "MOQMESH_SUPERVISED"
 
 // Main calls run, and exits with the status that it returns. SIGINT or SIGTERM ends its context, and a second one
-// ends the process at once.
+// ends the process at once. The heap is limited to the process's memory budget.
 func Main(run func(context.Context, *Process) int) {
+	proc.LimitHeap()
 	hangups, stops := make(chan os.Signal, 1), make(chan os.Signal, 2)
 	interruptIgnored := signal.Ignored(os.Interrupt) // as after "&" in a script; signal.Stop restores that
 	signal.Notify(hangups, syscall.SIGHUP)

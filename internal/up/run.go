@@ -32,6 +32,7 @@ type machine struct {
 	*layout
 	options   Options
 	record    state.Record
+	budget    budget
 	log       *slog.Logger
 	started   atomic.Bool
 	runner    parts.Runner
@@ -80,6 +81,9 @@ func (m *machine) prepare(ctx context.Context) (err error) {
 		if _, err := exec.LookPath(filepath.Join(m.options.Bin, "moqmesh-"+part)); err != nil && part != plan.FleetPart {
 			return fmt.Errorf("moqmesh-%s is missing from %s: install all programs there, or name their folder with --bin", part, m.options.Bin)
 		}
+	}
+	if err := m.divideMemory(); err != nil {
+		return err
 	}
 	if err := m.awaitPorts(ctx, m.member != nil); err != nil {
 		return err
@@ -138,6 +142,7 @@ func (m *machine) run(ctx context.Context, lock state.Lock) error {
 // part describes a program that is ready when its internal listener answers at a path.
 func (m *machine) part(name, path string) parts.Part {
 	p := parts.Part{Name: "moqmesh-" + name, File: name, Program: "moqmesh-" + name, Ready: func(context.Context) bool { return true }}
+	p.Env = []string{m.budget.variable(name)}
 	if addr, _ := m.layers()[name].Merged().Get("internal.listen").(string); addr != "" {
 		p.Ready = launch.Serves("http://" + addr + path)
 	}

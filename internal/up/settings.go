@@ -35,6 +35,8 @@ type Settings struct {
 	Key  string          `key:"tls.key" help:"PEM file of its private key"`
 	ACME certs.Authority `key:"acme"`
 
+	Memory MemorySettings `key:"memory"`
+
 	Relay     config.Table `key:"relay" flag:"-" help:"further settings of the relay"`
 	Meter     config.Table `key:"meter" flag:"-" help:"further settings of its agent"`
 	Control   config.Table `key:"control" flag:"-" help:"further settings of the control API"`
@@ -75,6 +77,7 @@ func (s *Settings) complete(acmeFolder string) (found config.Problems) {
 	_, err := netip.ParseAddr(s.Bind)
 	found.AddIf(s.Bind != "" && err != nil, "bind", "want an IP address of this machine, without a port")
 	found.Add("region", fleet.CheckID(s.Region))
+	found = append(found, s.Memory.validate()...)
 	ports := s.publicPorts(false)
 	for i, p := range ports[1:] { // the first two are one setting
 		for _, other := range ports[:i+1] {
