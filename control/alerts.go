@@ -38,7 +38,7 @@ func (s fleetAPI) testAlert(ctx context.Context, _ *nothing) (*channelTest, erro
 }
 
 type ackRequest struct {
-	Name string `path:"name" maxLength:"63" doc:"id of the relay, service or region; or store, fleet or recording"`
+	Name string `path:"name" maxLength:"63" doc:"id of the relay, service or region; the scope of an account; or store, fleet or recording"`
 }
 
 func (s fleetAPI) acknowledge(ctx context.Context, in *ackRequest) (*struct{}, error) {

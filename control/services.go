@@ -63,6 +63,10 @@ func (s *serviceAPI) report(_ context.Context, in *serviceReport) (*serviceOrder
 		}
 	}
 	now := time.Now()
+	if in.Body.Kind == apitypes.FrontService {
+		s.tracker.NoteFront(now, in.Body.Region, in.Body.Shortages)
+		return new(serviceOrders), nil
+	}
 	if err := s.registry.Report(now, in.ID, in.Body); err != nil {
 		s.warn(now, "services", err.Error(), "service refused", "node", in.ID, "reason", err.Error())
 		return nil, problem(http.StatusConflict, err.Error())
@@ -154,6 +158,7 @@ func (s *serviceAPI) judge(ctx context.Context) error {
 	}
 	now := time.Now()
 	s.raise(s.tracker.JudgeServices(now, s.rows(now), wire.CutText(firstOf(unrecorded), maxUnrecordedText)))
+	s.judgeShortages(now)
 	s.unrecorded.Store(&unrecorded)
 	return nil
 }

@@ -8,6 +8,7 @@ import (
 	"time"
 
 	"github.com/moqmesh/moqmesh/control/heartbeat"
+	"github.com/moqmesh/moqmesh/internal/controlapi/apitypes"
 	"github.com/moqmesh/moqmesh/relay/admin"
 )
 
@@ -67,6 +68,7 @@ func (t *beatBuilder) beat(now time.Time, o observation, d done) heartbeat.Beat 
 		b.Publishers, b.RelayBoundaries = publishers(o.relay.Publishers), o.relay.Boundaries
 		b.Admission, b.Links = verdict(o.relay.Admission), fitLinks(o.links)
 		b.MaxSendMbps = o.relay.Admission.MaxSendMbps
+		b.Shortages = fitShortages(o.relay.Shortages)
 	}
 	if o.ok || o.gone { // otherwise the sessions are unknown
 		b.Live = t.live(o.relay.Live)
@@ -175,6 +177,14 @@ func publishers(by map[string]int) map[string]int {
 		}
 	}
 	return out
+}
+
+// fitShortages shortens what the API would reject the heartbeat for.
+func fitShortages(all []apitypes.Shortage) (fitting []apitypes.Shortage) {
+	for _, s := range all[:min(len(all), apitypes.MaxShortages)] {
+		fitting = append(fitting, apitypes.Shortage{Resource: cut(s.Resource, apitypes.MaxResource), Scope: cut(s.Scope, apitypes.MaxShortageScope)})
+	}
+	return fitting
 }
 
 func verdict(a admin.Admission) *heartbeat.Admission {

@@ -14,6 +14,7 @@ import (
 
 	"github.com/moqmesh/moqmesh/control/heartbeat"
 	"github.com/moqmesh/moqmesh/control/live"
+	"github.com/moqmesh/moqmesh/internal/controlapi/apitypes"
 	"github.com/moqmesh/moqmesh/relay/admin"
 )
 
@@ -163,5 +164,21 @@ func TestScopeFileInForce(t *testing.T) {
 		if b.ScopeRev != step.want || (b.ScopeTrouble != "") != step.trouble {
 			t.Errorf("%+v: revision %d, trouble %q", step, b.ScopeRev, b.ScopeTrouble)
 		}
+	}
+}
+
+func TestShortagesFitAHeartbeat(t *testing.T) {
+	o := seeing()
+	for range apitypes.MaxShortages + 1 {
+		o.relay.Shortages = append(o.relay.Shortages, apitypes.Shortage{Resource: "cache", Scope: strings.Repeat("x", 300)})
+	}
+	builder := beatBuilder{node: "n"}
+	body, err := json.Marshal(builder.beat(noon, o, done{}))
+	if err != nil {
+		t.Fatal(err)
+	}
+	got, err := heartbeat.Decode(bytes.NewReader(body))
+	if err != nil || len(got.Shortages) != apitypes.MaxShortages || got.Shortages[0].Resource != "cache" {
+		t.Errorf("the API reads %v, %v", got.Shortages, err)
 	}
 }

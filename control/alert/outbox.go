@@ -10,6 +10,7 @@ import (
 	"time"
 
 	"github.com/moqmesh/moqmesh/control/fleet"
+	"github.com/moqmesh/moqmesh/internal/controlapi/apitypes"
 	"github.com/moqmesh/moqmesh/internal/text"
 )
 
@@ -42,7 +43,7 @@ type outbox struct {
 // weights order alert types; the lowest is sent first.
 var weights = map[fleet.AlertType]int{
 	fleet.FleetDown: 1, fleet.StoreDown: 1, fleet.RegionDown: 1, fleet.RecordingMissing: 2,
-	fleet.RelayDown: 3, fleet.ServiceDown: 3, fleet.PublisherGone: 4, fleet.RelaySaturated: 5,
+	fleet.RelayDown: 3, fleet.ServiceDown: 3, fleet.PublisherGone: 4, fleet.RelaySaturated: 5, apitypes.ShortageBegan: 5,
 }
 
 func weight(a fleet.Alert) int {

@@ -8,6 +8,7 @@ import (
 	"unicode"
 
 	"github.com/moqmesh/moqmesh/control/fleet"
+	"github.com/moqmesh/moqmesh/internal/controlapi/apitypes"
 	"github.com/moqmesh/moqmesh/internal/text"
 )
 
@@ -29,6 +30,7 @@ var marks = map[fleet.AlertType]string{
 	fleet.RelaySaturated: "🟠", fleet.RelayAdmitting: "🟢", fleet.PublisherGone: "⚪", fleet.PublisherBack: "🟢", fleet.AlertsMore: "🟠",
 	fleet.StoreDown: "🔴", fleet.StoreUp: "🟢", fleet.FleetDown: "🔴", fleet.FleetUp: "🟢", fleet.AlertsTest: "🔔",
 	fleet.ServiceDown: "🔴", fleet.ServiceUp: "🟢", fleet.RecordingMissing: "🔴", fleet.RecordingResumed: "🟢",
+	apitypes.ShortageBegan: "🟠", apitypes.ShortageEnded: "🟢",
 }
 
 // sentence describes an alert for people. bold is the service's markup for bold text.
@@ -45,6 +47,11 @@ func sentence(a fleet.Alert, bold string) string {
 	case a.Type == fleet.FleetDown, a.Type == fleet.FleetUp, a.Type == fleet.AlertsTest, a.Type == fleet.RecordingResumed: // the reason says it, if there is one
 	case a.Type == fleet.RecordingMissing:
 		b.WriteString(" " + code(a.Streams))
+	case a.Resource != "":
+		fmt.Fprintf(&b, " at %s (%s)", a.Node, a.Role)
+		if a.Scope != "" {
+			b.WriteString(", account " + code(cmp.Or(a.Account, a.Scope)))
+		}
 	case a.Type == fleet.PublisherBack:
 		fmt.Fprintf(&b, " %s, now at %s", publisher(a), a.Node)
 	case a.Scope != "":

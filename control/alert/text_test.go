@@ -4,6 +4,7 @@ import (
 	"testing"
 
 	"github.com/moqmesh/moqmesh/control/fleet"
+	"github.com/moqmesh/moqmesh/internal/controlapi/apitypes"
 )
 
 // TestPublishersAreNamed: by account and stream where those are known, and no name changes the rest of the sentence.
@@ -18,5 +19,13 @@ func TestPublishersAreNamed(t *testing.T) {
 		if got := sentence(a, "*"); got != "⚪ *publisher.gone* "+want+", last at east-origin at 00:00:00 UTC" {
 			t.Errorf("%q does not name %q", got, want)
 		}
+	}
+}
+
+func TestShortageIsNamed(t *testing.T) {
+	a := fleet.Alert{Type: apitypes.ShortageBegan, Node: "in1", Role: "ingest", Resource: "memory", Scope: "tn_a", Account: "Example TV", Reason: "it has run out of memory"}
+	const want = "🟠 *shortage.began* at in1 (ingest), account `Example TV`: it has run out of memory at 00:00:00 UTC"
+	if got := sentence(a, "*"); got != want {
+		t.Errorf("got %q, want %q", got, want)
 	}
 }

@@ -6,6 +6,8 @@ import (
 	"encoding/hex"
 	"fmt"
 	"time"
+
+	"github.com/moqmesh/moqmesh/internal/controlapi/apitypes"
 )
 
 // AlertType is the kind of an alert.
@@ -40,7 +42,7 @@ const (
 // AlertTypes are those of events.
 var AlertTypes = []AlertType{
 	RelayDown, RelayUp, RelaySaturated, RelayAdmitting, RegionDown, RegionUp, FleetDown, FleetUp, PublisherGone, PublisherBack, StoreDown, StoreUp,
-	ServiceDown, ServiceUp, RecordingMissing, RecordingResumed,
+	ServiceDown, ServiceUp, RecordingMissing, RecordingResumed, apitypes.ShortageBegan, apitypes.ShortageEnded,
 }
 
 // Alert is an event that the operator is notified of. Its JSON is the body sent to the webhook; empty fields are
@@ -54,6 +56,8 @@ type Alert struct {
 	URL    string    `json:"url,omitempty"`
 	Scope  string    `json:"scope,omitempty"`
 	Reason string    `json:"reason,omitempty"`
+	// Resource is what has run out at Node, in an alert about a shortage. Scope is then the account that had to give way.
+	Resource string `json:"resource,omitempty"`
 	// LastHeartbeat is the age of a node's last heartbeat in seconds; nil = none, or not relevant.
 	LastHeartbeat *int `json:"last_heartbeat_s_ago,omitempty"`
 	// Count is the number of changes that this alert sums up; 0 = one. Type is that of the last change.
@@ -95,7 +99,8 @@ func (a Alert) Same(b Alert) bool {
 
 // Is reports whether b is this alert, or a reminder of it.
 func (a Alert) Is(b Alert) bool {
-	return a.Seq == b.Seq && a.Type == b.Type && a.Scope == b.Scope && a.Node == b.Node && a.Region == b.Region && a.At.Equal(b.At)
+	return a.Seq == b.Seq && a.Type == b.Type && a.Scope == b.Scope && a.Node == b.Node && a.Region == b.Region && a.At.Equal(b.At) &&
+		a.Resource == b.Resource
 }
 
 // compare orders alerts by time, and those about one subject also within a second.
@@ -103,9 +108,11 @@ func (a Alert) compare(b Alert) int { return cmp.Or(a.At.Compare(b.At), cmp.Comp
 
 func (a Alert) after(b Alert) bool { return a.compare(b) > 0 }
 
-// Subject identifies what the alert is about: a node, a region, a scope, a service, recording, the store or the fleet.
+// Subject identifies what the alert is about: a node, a region, a scope, a service, a shortage, recording, the store or the fleet.
 func (a Alert) Subject() string {
 	switch {
+	case a.ofShortage():
+		return fmt.Sprintf("shortage %s %s %s %s", a.Role, a.Node, a.Resource, cmp.Or(a.Scope, a.Node))
 	case a.ofService():
 		return "service " + a.Node
 	case a.Type == RecordingMissing, a.Type == RecordingResumed:
@@ -123,3 +130,7 @@ func (a Alert) Subject() string {
 }
 
 func (a Alert) ofService() bool { return a.Type == ServiceDown || a.Type == ServiceUp }
+
+func (a Alert) ofShortage() bool {
+	return a.Type == apitypes.ShortageBegan || a.Type == apitypes.ShortageEnded
+}

@@ -101,6 +101,9 @@ func (s *State) recall(alerts []Alert, known func(Alert) bool) {
 			s.dropOpenEvents()
 			lost = false
 		}
+		if a.ofShortage() {
+			continue
+		}
 		s.numbers[a.Subject()] = a
 		if a.Scope != "" {
 			s.recallScope(a)

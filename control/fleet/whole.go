@@ -56,7 +56,7 @@ type Trouble struct {
 	Acknowledged *time.Time `json:"acknowledged,omitempty"`
 }
 
-// Name is what operators call the subject: the id of a relay or region, "store" or "fleet".
+// Name is what operators call the subject: the id of a relay or region, the scope of an account, "store" or "fleet".
 func (a Alert) Name() string {
 	subject := a.Subject()
 	return subject[strings.LastIndex(subject, " ")+1:]

@@ -3,6 +3,8 @@ package heartbeat
 import (
 	"cmp"
 	"fmt"
+
+	"github.com/moqmesh/moqmesh/internal/controlapi/apitypes"
 )
 
 // check returns the first field that is out of range.
@@ -35,7 +37,21 @@ func (b *Beat) check() error {
 		checkPublishers(b.Publishers),
 		b.Live.check(),
 		ids("closed", b.Closed),
+		checkShortages(b.Shortages),
 	)
+}
+
+func checkShortages(all []apitypes.Shortage) error {
+	if len(all) > apitypes.MaxShortages {
+		return fmt.Errorf("field %q holds more than %d entries", "shortages", apitypes.MaxShortages)
+	}
+	for _, s := range all {
+		err := cmp.Or(length("shortages.resource", s.Resource, apitypes.MaxResource), length("shortages.scope", s.Scope, apitypes.MaxShortageScope))
+		if err != nil {
+			return err
+		}
+	}
+	return nil
 }
 
 func certNames(names []string) error {

@@ -8,6 +8,8 @@ package heartbeat
 import (
 	"encoding/json"
 	"time"
+
+	"github.com/moqmesh/moqmesh/internal/controlapi/apitypes"
 )
 
 // Beat is the report of an agent about its relay. Node, Seq and RelayOK are mandatory. Other fields may be absent,
@@ -58,6 +60,8 @@ type Beat struct {
 	ScopeTrouble string `json:"scope_trouble,omitempty"`
 	// RelayBoundaries: the relay keeps the token of a stream out of the streams below it.
 	RelayBoundaries bool `json:"relay_boundaries,omitempty"`
+	// Shortages lists the shared limits that have recently run out at the relay; at most [apitypes.MaxShortages].
+	Shortages []apitypes.Shortage `json:"shortages,omitempty"`
 }
 
 // PeerLink is a link with another relay.

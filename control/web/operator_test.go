@@ -7,6 +7,7 @@ import (
 	"time"
 
 	"github.com/moqmesh/moqmesh/control/fleet"
+	"github.com/moqmesh/moqmesh/internal/controlapi/apitypes"
 )
 
 // fixedDesk has a fleet of the test's choice.
@@ -106,6 +107,16 @@ func TestServicesOnThePage(t *testing.T) {
 	holds(t, get(t, Operator("mesh", fixedDesk{&fakeDesk{}, v}), request("GET", "/operator", "")),
 		`role="status" data-state="degraded"`, `id="service-archive1"`, "<b>archive1</b> is down</span>", "<b>hls1</b> was down",
 		"<b>Recording</b> is missing", "&lt;disk&gt; is full", "&lt;cam&gt;")
+}
+
+func TestShortagesOnThePage(t *testing.T) {
+	v := mesh()
+	for _, scope := range []string{"tn_a", ""} {
+		a := fleet.Alert{Type: apitypes.ShortageBegan, Node: "hls1", Resource: "connections", Scope: scope, Reason: "it has run out of connections"}
+		v.Ongoing = append(v.Ongoing, fleet.Trouble{Alert: a})
+	}
+	holds(t, get(t, Operator("mesh", fixedDesk{&fakeDesk{}, v}), request("GET", "/operator", "")),
+		"<b>tn_a</b> uses the most at hls1 and is being cut back: it has run out of connections", "<b>hls1</b> has run out of connections")
 }
 
 // crowdedDesk has more tokens than fit a page.

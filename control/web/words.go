@@ -11,6 +11,7 @@ import (
 	"unicode/utf8"
 
 	"github.com/moqmesh/moqmesh/control/fleet"
+	"github.com/moqmesh/moqmesh/internal/controlapi/apitypes"
 )
 
 // state describes a relay in a word or two.
@@ -150,11 +151,25 @@ func happened(now time.Time, e fleet.Event) string {
 
 // report describes an alert, to follow its subject.
 func report(a fleet.Alert) string {
+	if a.Resource != "" {
+		return shortageReport(a)
+	}
 	text := alerts[a.Type]
 	if a.Reason != "" && a.Reason != "no edge takes viewers" && a.Reason != "no region takes viewers" { // the text says that already
 		text += ": " + a.Reason
 	}
 	return text
+}
+
+// shortageReport is [report] for an alert about a shortage, whose subject is the account, or the part if there is none.
+func shortageReport(a fleet.Alert) string {
+	switch {
+	case a.Scope == "":
+		return strings.TrimPrefix(a.Reason, "it ")
+	case a.Type == apitypes.ShortageBegan:
+		return "uses the most at " + a.Node + " and is being cut back: " + a.Reason
+	}
+	return "is no longer cut back at " + a.Node + ": " + a.Reason
 }
 
 var alerts = map[fleet.AlertType]string{
@@ -265,6 +280,8 @@ func newSentAlerts(v fleet.Overview) []sentAlert {
 // current reports whether an alert agrees with the current state.
 func current(v fleet.Overview, a fleet.Alert) bool {
 	switch a.Type {
+	case apitypes.ShortageBegan, apitypes.ShortageEnded: // they are never held back
+		return true
 	case fleet.RecordingMissing, fleet.RecordingResumed:
 		return (len(v.Unrecorded) > 0) == (a.Type == fleet.RecordingMissing)
 	case fleet.ServiceDown, fleet.ServiceUp:

@@ -120,6 +120,7 @@ func (l *lineup) record(name string, s source) {
 			continue
 		}
 		l.wanted[refused] = false
+		l.cfg.Shortages.Note(time.Now(), "broadcasts", share.Account(refused))
 		if _, ok := l.repeats.Allow(time.Now(), "", ""); ok {
 			l.cfg.Log.Warn("too many broadcasts to record", "broadcast", refused, "cure", "raise record.max_broadcasts, or share the names among several archives")
 		}

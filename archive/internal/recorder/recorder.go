@@ -36,6 +36,8 @@ type Config struct {
 	Tracks []string
 	// MaxBroadcasts and MaxTracks are how many are recorded at a time. Accounts share both.
 	MaxBroadcasts, MaxTracks int
+	// Shortages is told which accounts are refused or evicted at those two limits; nil = nobody is.
+	Shortages *quota.Shortages
 	// Informed reports whether we would hear of a broadcast that is on the air. Runs do not end while it is false.
 	Informed func() bool
 	// Begun is called when a run begins or continues. again says that it had ended.
@@ -64,11 +66,13 @@ type Recorder struct {
 
 // New returns a recorder that has not started.
 func New(cfg Config) *Recorder {
-	return &Recorder{
+	r := &Recorder{
 		cfg: cfg, recheckc: make(chan struct{}, 1), fetches: newFetchSlots(maxTotalFetches),
 		repeats: throttle.Lines{Every: time.Minute, Change: 10 * time.Second}, followers: make(map[string]*follower),
 		places: share.New[string](int64(cfg.MaxBroadcasts)), trackQuota: quota.New(int64(cfg.MaxTracks)),
 	}
+	r.trackQuota.NoteIn(cfg.Shortages, "tracks")
+	return r
 }
 
 // Recording is the number of broadcasts that are being recorded.

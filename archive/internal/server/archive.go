@@ -24,6 +24,7 @@ import (
 	"github.com/moqmesh/moqmesh/internal/service/member"
 	"github.com/moqmesh/moqmesh/internal/service/relaylink"
 	"github.com/moqmesh/moqmesh/internal/service/servertls"
+	"github.com/moqmesh/moqmesh/internal/share/quota"
 	"github.com/moqmesh/moqmesh/moq"
 	"github.com/moqmesh/moqmesh/token"
 )
@@ -33,25 +34,26 @@ const drainTimeout = 10 * time.Second
 
 // Server is an archive.
 type Server struct {
-	log      *slog.Logger
-	settings atomic.Pointer[conf.Config]
-	rules    atomic.Pointer[rules]
-	notes    notes
-	applied  atomic.Uint64   // revision of the owners by which replays are announced
-	serving  atomic.Bool     // the start has waited for the control API
-	newsc    chan *store.Run // see tell
-	link     link
-	gate     *httpgate.Gate
-	member   *member.Member
-	store    *store.Store
-	recorder *recorder.Recorder
-	replays  *replays.Publisher
-	pusher   *push.Pusher
-	ports    httpserve.Group
-	certs    servertls.Certificates
-	clips    clipCache
-	counts   counts
-	reloadc  chan struct{} // wakes retention
+	log       *slog.Logger
+	settings  atomic.Pointer[conf.Config]
+	rules     atomic.Pointer[rules]
+	notes     notes
+	applied   atomic.Uint64   // revision of the owners by which replays are announced
+	serving   atomic.Bool     // the start has waited for the control API
+	newsc     chan *store.Run // see tell
+	link      link
+	gate      *httpgate.Gate
+	member    *member.Member
+	store     *store.Store
+	recorder  *recorder.Recorder
+	replays   *replays.Publisher
+	pusher    *push.Pusher
+	ports     httpserve.Group
+	certs     servertls.Certificates
+	clips     clipCache
+	counts    counts
+	shortages quota.Shortages
+	reloadc   chan struct{} // wakes retention
 }
 
 // link is the sessions with the relays.
@@ -66,7 +68,11 @@ type link interface {
 // New opens the folder and the listeners of a valid configuration. The caller must call Run, which closes them.
 func New(ctx context.Context, cfg conf.Config, log *slog.Logger) (*Server, error) {
 	memory := cfg.MemoryWithin(proc.Budget())
-	l, err := relaylink.New(ctx, cfg.Connect, relaylink.Options{Publishes: true, CacheBytes: memory.Cache, CacheCeiling: memory.CacheCeiling, Log: log})
+	var s *Server // the link does not run before it is set
+	l, err := relaylink.New(ctx, cfg.Connect, relaylink.Options{
+		Publishes: true, CacheBytes: memory.Cache, CacheCeiling: memory.CacheCeiling, Log: log,
+		CacheFull: func(account string) { s.shortages.Note(time.Now(), "cache", account) },
+	})
 	if err != nil {
 		return nil, err
 	}
@@ -74,7 +80,8 @@ func New(ctx context.Context, cfg conf.Config, log *slog.Logger) (*Server, error
 	if err != nil {
 		return nil, err
 	}
-	return newServer(ctx, cfg, l, l.Origin, opts)
+	s, err = newServer(ctx, cfg, l, l.Origin, opts)
+	return s, err
 }
 
 func storeOptions(ctx context.Context, cfg conf.Config, log *slog.Logger) (opts store.Options, err error) {
@@ -94,6 +101,8 @@ func newServer(ctx context.Context, cfg conf.Config, l link, origin *moq.Origin,
 	s.pusher.Meter = s.meterRestream
 	memory := s.fitMemory(cfg)
 	s.clips.init(memory.Clips)
+	s.clips.memory.NoteIn(&s.shortages, "memory")
+	s.clips.downloads.NoteIn(&s.shortages, "downloads")
 	opts.IndexBytes = memory.Indexes
 	if s.store, err = store.Open(ctx, cfg.Folder, opts); err != nil {
 		return nil, err
@@ -110,7 +119,7 @@ func newServer(ctx context.Context, cfg conf.Config, l link, origin *moq.Origin,
 	}
 	s.recorder = recorder.New(recorder.Config{
 		Origin: origin, Store: s.store, Rule: s.rule, Deleted: s.notes.deleted, Tracks: cfg.Record.Tracks,
-		MaxBroadcasts: cfg.Record.MaxBroadcasts, MaxTracks: memory.Tracks,
+		MaxBroadcasts: cfg.Record.MaxBroadcasts, MaxTracks: memory.Tracks, Shortages: &s.shortages,
 		Informed: func() bool { return s.link.Ready() == nil && s.rules.Load() != nil }, Begun: s.begun, Read: s.replays.Read, Log: log,
 	})
 	if err := s.loadRules(cfg.API); err != nil {

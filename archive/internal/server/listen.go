@@ -24,6 +24,7 @@ func (s *Server) listen(ctx context.Context, cfg conf.Config) (err error) {
 		return err
 	}
 	clients := httpserve.NewClients(httpserve.ConnectionsWithin(proc.Budget(), maxClients), &s.counts.evictedClients, s.log)
+	clients.Shortages = &s.shortages
 	public := httpserve.Port{Key: "listen", Kind: "http", Addr: cfg.Listen, Clients: clients, Server: httpserve.Server{
 		Handler: s.publicHandler(), TLS: s.certs.Store, ReadHeaderTimeout: requestTimeout, WriteTimeout: requestTimeout,
 		Grace: time.Second, CancelRequests: true, // so downloads end at once, and are then metered

@@ -24,6 +24,7 @@ func (s *Server) asMember(cfg conf.Config) member.Service {
 		Ready: ready, Sent: s.gate.Sent, Log: s.log,
 		Describe: func(r *apitypes.ServiceReport) {
 			r.Archive, r.ScopeRev, r.RulesRev = s.store.ID(), s.gate.ScopeRev(), new(s.applied.Load())
+			r.Shortages = s.shortages.Recent(time.Now())
 		},
 	}
 }

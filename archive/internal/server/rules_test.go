@@ -153,6 +153,11 @@ func TestAccountsShareTheRecorder(t *testing.T) {
 		if recording, refused := r.recorder.Recording(), r.recorder.Refused(); recording != 6 || refused != 3 {
 			t.Errorf("%d are recorded and %d refused, want 6 and 3", recording, refused)
 		}
+		var report apitypes.ServiceReport
+		r.asMember(*r.settings.Load()).Describe(&report)
+		if want := []apitypes.Shortage{{Resource: "broadcasts", Scope: "greedy"}}; !slices.Equal(report.Shortages, want) {
+			t.Errorf("it reports the shortages %v, want %v", report.Shortages, want)
+		}
 	})
 }
 

@@ -85,7 +85,11 @@ type channel interface {
 func (m *Manager) Raise(all []fleet.Alert) {
 	for _, v := range all {
 		m.raised.WithLabelValues(string(v.Type)).Inc()
-		m.log.Warn("alert", "type", string(v.Type), "node", v.Node, "region", v.Region, "root", v.Scope, "reason", v.Reason)
+		attrs := []any{"type", string(v.Type), "node", v.Node, "region", v.Region, "root", v.Scope, "reason", v.Reason}
+		if v.Account != "" {
+			attrs = append(attrs, "name", v.Account)
+		}
+		m.log.Warn("alert", attrs...)
 	}
 	m.channel.SendAll(all)
 }

@@ -16,7 +16,7 @@ const (
 )
 
 // Name adds the names of accounts and streams to the alerts about publishers, in a form that is safe to show. The streams
-// are those among published, or else the only one that the account has.
+// are those among published, or else the only one that the account has. Alerts about shortages get only the account's name.
 func Name(all []fleet.Alert, known store.Shared, published map[string]bool) {
 	streams := make(map[string][]store.Route)
 	for _, a := range all {
@@ -28,6 +28,10 @@ func Name(all []fleet.Alert, known store.Shared, published map[string]bool) {
 		}
 	}
 	for i, a := range all {
+		if a.Resource != "" {
+			all[i].Account = shown(known.Names[a.Scope])
+			continue
+		}
 		var names []string
 		more := 0
 		for _, r := range streams[a.Scope] {

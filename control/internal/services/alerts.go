@@ -7,19 +7,21 @@ import (
 	"time"
 
 	"github.com/moqmesh/moqmesh/control/fleet"
+	"github.com/moqmesh/moqmesh/internal/controlapi/apitypes"
 )
 
-// Alerts turns the state of services and of recording into alerts. A failure is reported at once, and its end no sooner than
+// Alerts turns the state of services, of recording and of shared limits into alerts. A failure is reported at once, and its end no sooner than
 // [fleet.Quiet] later, so a service that flaps causes two alerts a minute. It is not safe for concurrent use.
 type Alerts struct {
 	// Restored is when the store was restored from a backup, after which numbers continue from that time; zero = never.
 	Restored time.Time
 
-	last map[string]fleet.Alert // by subject
+	last         map[string]fleet.Alert // by subject
+	shortageSeen map[string]time.Time   // when each active shortage was last reported, by subject
 }
 
 func isFailure(a fleet.Alert) bool {
-	return a.Type == fleet.ServiceDown || a.Type == fleet.RecordingMissing
+	return a.Type == fleet.ServiceDown || a.Type == fleet.RecordingMissing || a.Type == apitypes.ShortageBegan
 }
 
 // Judge returns the alerts that are due. unrecorded names the live streams that nobody records; "" = there are none.
@@ -83,8 +85,8 @@ func compareAlerts(a, b fleet.Alert) int {
 
 // MarkDelivered takes alerts of any type that were sent by other instances, or before a restart.
 func (w *Alerts) MarkDelivered(all []fleet.Alert) {
-	for _, a := range all {
-		ours := isFailure(a) || a.Type == fleet.ServiceUp || a.Type == fleet.RecordingResumed
+	for _, a := range slices.SortedFunc(slices.Values(all), compareAlerts) { // in order, since keep may forget what has ended
+		ours := isFailure(a) || a.Type == fleet.ServiceUp || a.Type == fleet.RecordingResumed || a.Type == apitypes.ShortageEnded
 		if ours && compareAlerts(a, w.last[a.Subject()]) > 0 {
 			w.keep(a)
 		}

@@ -22,7 +22,8 @@ func (s journalTables) AddAlert(ctx context.Context, id string, at time.Time, bo
 		}
 		// A relay that is lost with thousands of publishers must not push out the alerts about relays.
 		_, err = tx.ExecContext(ctx, `DELETE FROM alerts WHERE (SELECT COUNT(*) FROM alerts) > $1 AND id NOT IN (
-			SELECT id FROM alerts ORDER BY CASE WHEN body LIKE '{"type":"publisher.%' THEN 1 ELSE 0 END, at_ms DESC, id LIMIT $1)`, MaxAlerts)
+			SELECT id FROM alerts ORDER BY CASE WHEN body LIKE '{"type":"publisher.%' OR body LIKE '{"type":"shortage.%' THEN 1 ELSE 0 END,
+				at_ms DESC, id LIMIT $1)`, MaxAlerts)
 		if err != nil {
 			return err
 		}

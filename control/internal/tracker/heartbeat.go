@@ -53,6 +53,7 @@ func (t *Tracker) Beat(now time.Time, beat heartbeat.Beat, issued uint64) (out O
 		out.Reply.Warning = t.fleet.Warning(now, beat.Node)
 		out.Reply.NextS = t.file.Get().Heartbeat.Seconds()
 	}
+	t.noteRelayLocked(now, beat.Node, beat.Shortages)
 	out.Reply.Ack, out.Reply.Resync, out.Reply.Close = t.live.Beat(now, beat)
 	out.Behind = t.behindLocked(now, beat)
 	return out, nil

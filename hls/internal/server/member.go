@@ -31,6 +31,7 @@ func (s *Service) readiness() error { return cmp.Or(s.ready(), s.gate.Ready()) }
 
 func (s *Service) describe(r *apitypes.ServiceReport) {
 	r.ScopeRev = s.gate.ScopeRev()
+	r.Shortages = s.shortages.Recent(time.Now())
 	s.audience.Describe(time.Now(), r)
 }
 

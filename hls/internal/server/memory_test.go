@@ -5,11 +5,13 @@ import (
 	"fmt"
 	"net/http"
 	"net/http/httptest"
+	"slices"
 	"testing"
 	"testing/synctest"
 	"time"
 
 	"github.com/moqmesh/moqmesh/hls/internal/parts"
+	"github.com/moqmesh/moqmesh/internal/controlapi/apitypes"
 )
 
 // crowd publishes three broadcasts of the account a and one of b, each with about 900 kB in its window.
@@ -42,6 +44,11 @@ func TestAccountsShareLimits(t *testing.T) {
 				}
 				if s.counts.evicted.Load() == 0 || s.counts.full.Load() != 2 {
 					t.Errorf("%d evictions and %d refusals are counted", s.counts.evicted.Load(), s.counts.full.Load())
+				}
+				var report apitypes.ServiceReport
+				s.describe(&report)
+				if want := []apitypes.Shortage{{Resource: name, Scope: "a"}}; !slices.Equal(report.Shortages, want) {
+					t.Errorf("it reports the shortages %v, want %v", report.Shortages, want)
 				}
 			})
 		})

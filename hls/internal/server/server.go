@@ -47,6 +47,7 @@ func New(ctx context.Context, cfg Config, log *slog.Logger) (*Server, error) {
 	}
 	var err error
 	opts := relaylink.Options{CacheBytes: memory / 4, CacheCeiling: max(memory, budget/memoryFactor) / 2, Log: log}
+	opts.CacheFull = func(account string) { s.service.shortages.Note(time.Now(), "cache", account) }
 	if s.link, err = relaylink.New(ctx, cfg.Connect, opts); err != nil {
 		return nil, err
 	}
@@ -70,6 +71,7 @@ func New(ctx context.Context, cfg Config, log *slog.Logger) (*Server, error) {
 
 func (s *Server) publicPort(key, kind string, addr config.HostPort, store *certs.Store) httpserve.Port {
 	clients := httpserve.NewClients(s.cfg.connectionsWithin(proc.Budget()), &s.service.counts.evictedClients, s.log)
+	clients.Shortages = &s.service.shortages
 	return httpserve.Port{Key: key, Kind: kind, Addr: addr, Clients: clients, Server: httpserve.Server{
 		Handler: s.service, TLS: store, ReadHeaderTimeout: requestTimeout, WriteTimeout: responseTimeout, Grace: shutdownTimeout,
 	}}

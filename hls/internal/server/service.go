@@ -39,20 +39,21 @@ const (
 
 // Service answers the requests of players.
 type Service struct {
-	cfg      Config
-	origin   *moq.Origin
-	ready    func() error // nil while a relay is connected
-	log      *slog.Logger
-	warnings throttle.Lines
-	gate     *httpgate.Gate
-	secrets  *source.Source[secrets] // nil = no CDN has one
-	client   *http.Client            // for the archive
-	cache    *cache
-	slots    *quota.Quota // of runs
-	sending  transfers
-	counts   counts
-	audience audience.Audience
-	working  sync.WaitGroup
+	cfg       Config
+	origin    *moq.Origin
+	ready     func() error // nil while a relay is connected
+	log       *slog.Logger
+	warnings  throttle.Lines
+	gate      *httpgate.Gate
+	secrets   *source.Source[secrets] // nil = no CDN has one
+	client    *http.Client            // for the archive
+	cache     *cache
+	slots     *quota.Quota // of runs
+	sending   transfers
+	counts    counts
+	shortages quota.Shortages
+	audience  audience.Audience
+	working   sync.WaitGroup
 
 	mu     sync.Mutex // guards what follows; it comes before that of a run
 	runs   map[runKey][]*run
@@ -79,6 +80,9 @@ func NewService(ctx context.Context, cfg Config, origin *moq.Origin, ready func(
 		cache:  newCache(memory), slots: quota.New(int64(cfg.Limits.Broadcasts)), runs: make(map[runKey][]*run),
 	}
 	s.sending = transfers{memory: quota.New(memory / 2), evicted: s.evicted, bodies: make(map[bodyKey]*transfer)}
+	s.slots.NoteIn(&s.shortages, "broadcasts")
+	s.cache.pinned.NoteIn(&s.shortages, "memory")
+	s.sending.memory.NoteIn(&s.shortages, "memory")
 	var err error
 	if s.secrets, err = openSecrets(ctx, cfg.CDN.SecretFile, log); err != nil {
 		return nil, fmt.Errorf("cdn.secret_file: %w", err)

@@ -81,7 +81,11 @@ func printFleet(out io.Writer, v fleet.Overview) error {
 		if a.Acknowledged != nil {
 			acknowledged = ", acknowledged"
 		}
-		fmt.Fprintf(out, "%s: %s since %s%s\n", topology.Printable(a.Name()), topology.Printable(string(a.Type)), a.At.UTC().Format(time.RFC3339), acknowledged)
+		what := string(a.Type)
+		if a.Resource != "" {
+			what += " (" + shortageDetails(a.Alert) + ")"
+		}
+		_, _ = fmt.Fprintf(out, "%s: %s since %s%s\n", topology.Printable(a.Name()), topology.Printable(what), a.At.UTC().Format(time.RFC3339), acknowledged)
 	}
 	if v.Webhook != nil && v.Webhook.Reason != "" {
 		fmt.Fprintf(out, "\nAlerts do not arrive: %s\n", topology.Printable(v.Webhook.Reason))
@@ -126,4 +130,13 @@ func printTokens(out io.Writer, all []controlapi.Token) error {
 		fmt.Fprintf(w, "%s\t%s\t%s\t%s\t%s\t%s\t%s\n", t.ID, t.Scope, t.Stream, cmp.Or(topology.Printable(t.Namespace), "-"), who, on, t.Expires.Format(time.RFC3339))
 	}
 	return w.Flush()
+}
+
+// shortageDetails names the resource, the part and the account of an alert about a shortage.
+func shortageDetails(a fleet.Alert) string {
+	details := a.Resource + " at " + a.Node
+	if a.Account != "" {
+		details += ", account " + a.Account
+	}
+	return details
 }

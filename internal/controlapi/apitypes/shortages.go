@@ -3,6 +3,19 @@ package apitypes
 // MaxShortages limits the shortages in one report.
 const MaxShortages = 32
 
+// MaxResource and MaxShortageScope limit the two fields of a [Shortage], in bytes.
+const MaxResource, MaxShortageScope = 32, 200
+
+// The types of the alerts about a [Shortage].
+const (
+	ShortageBegan = "shortage.began"
+	ShortageEnded = "shortage.ended"
+)
+
+// FrontService is the kind in the reports of the front proxy of "moqmesh up". They hold only shortages, and do not make
+// the proxy a service of the fleet.
+const FrontService = "front"
+
 // Shortage says that a limit which accounts share has recently run out, and which account had to give way. Under
 // max-min fairness, that is the account that uses the most.
 type Shortage struct {

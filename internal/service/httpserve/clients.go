@@ -11,6 +11,7 @@ import (
 	"time"
 
 	"github.com/moqmesh/moqmesh/internal/share"
+	"github.com/moqmesh/moqmesh/internal/share/quota"
 	"github.com/moqmesh/moqmesh/internal/throttle"
 )
 
@@ -33,6 +34,8 @@ type Clients struct {
 	log      *slog.Logger
 	warnings throttle.Lines
 	evicted  *atomic.Uint64
+	// Shortages is told whose connections are closed; nil = nobody is. Set it before the first connection.
+	Shortages *quota.Shortages
 
 	mu   sync.Mutex // guards the pool, and the account and requests of each client
 	pool *share.Pool[*client]
@@ -65,6 +68,7 @@ func (l sharedListener) Accept() (net.Conn, error) {
 func (all *Clients) evict(clients []*client) {
 	for _, c := range clients {
 		all.evicted.Add(1)
+		all.Shortages.Note(time.Now(), "connections", c.account)
 		if tcp, ok := c.Conn.(*net.TCPConn); ok {
 			_ = tcp.SetLinger(0) // or the kernel keeps what a slow client has not taken
 		}

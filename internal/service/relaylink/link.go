@@ -34,7 +34,9 @@ type Options struct {
 	Publishes bool
 	// CacheBytes limits the memory for old groups, and CacheCeiling that for all, which accounts share; 0 = no limit.
 	CacheBytes, CacheCeiling int64
-	Log                      *slog.Logger
+	// CacheFull is called with each account that loses groups at the ceiling; nil = nobody is told. It must not block.
+	CacheFull func(account string)
+	Log       *slog.Logger
 }
 
 // Link is the sessions of a service with its relays.
@@ -107,6 +109,9 @@ func (l *Link) Dropped() uint64 { return l.dropped.Load() }
 
 func (l *Link) noteDropped(account string, groups int) {
 	l.dropped.Add(uint64(groups))
+	if l.opts.CacheFull != nil {
+		l.opts.CacheFull(account)
+	}
 	if skipped, ok := l.warnings.Allow(time.Now(), "", ""); ok {
 		l.opts.Log.Warn("the cache is full: dropping groups of the account with the most", "scope", account,
 			"cure", "give the program more memory", "repeats", skipped)

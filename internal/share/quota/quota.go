@@ -4,13 +4,16 @@ package quota
 
 import (
 	"sync"
+	"time"
 
 	"github.com/moqmesh/moqmesh/internal/share"
 )
 
 // Quota is a [share.Pool] that is safe for concurrent use, and tells its holders when they are evicted.
 type Quota struct {
-	limit int64
+	limit     int64
+	shortages *Shortages // nil = they are not noted
+	resource  string
 
 	mu   sync.Mutex // guards the pool and its leases
 	pool *share.Pool[*Lease]
@@ -55,18 +58,26 @@ func (l *Lease) Grow(amount int64) bool {
 func (l *Lease) change(apply func() ([]*Lease, bool)) (ok bool) {
 	var evicted []*Lease
 	l.quota.mu.Lock()
+	refused := false
 	if !l.ended {
 		evicted, ok = apply()
+		refused = !ok
 	}
 	for _, e := range evicted {
 		e.ended, ok = true, ok && e != l
 	}
 	l.quota.mu.Unlock()
+	if refused {
+		l.noteShortage()
+	}
 	for _, e := range evicted {
+		e.noteShortage()
 		e.evict()
 	}
 	return ok
 }
+
+func (l *Lease) noteShortage() { l.quota.shortages.Note(time.Now(), l.quota.resource, l.account) }
 
 // Release ends the lease.
 func (l *Lease) Release() {

@@ -22,8 +22,13 @@ type Shortages struct {
 }
 
 // Note records that an account was refused or evicted because a resource ran out. Beyond [apitypes.MaxShortages], the
-// shortage that was noted longest ago is forgotten.
+// shortage that was noted longest ago is forgotten. A nil Shortages records nothing.
 func (s *Shortages) Note(now time.Time, resource, account string) {
+	if s == nil {
+		return
+	}
+	// The API would refuse the whole report for a longer name.
+	account = strings.ToValidUTF8(account[:min(len(account), apitypes.MaxShortageScope)], "")
 	s.mu.Lock()
 	defer s.mu.Unlock()
 	if s.last == nil {
@@ -44,4 +49,9 @@ func (s *Shortages) Recent(now time.Time) []apitypes.Shortage {
 	return slices.SortedFunc(maps.Keys(s.last), func(a, b apitypes.Shortage) int {
 		return cmp.Or(strings.Compare(a.Resource, b.Resource), strings.Compare(a.Scope, b.Scope))
 	})
+}
+
+// NoteIn makes a quota note each refusal and eviction in s, as a shortage of a resource. Call it before the quota is used.
+func (q *Quota) NoteIn(s *Shortages, resource string) {
+	q.shortages, q.resource = s, resource
 }

@@ -3,6 +3,7 @@ package quota
 import (
 	"fmt"
 	"slices"
+	"strings"
 	"testing"
 	"time"
 
@@ -36,5 +37,24 @@ func TestShortagesKeepTheNewest(t *testing.T) {
 	got := s.Recent(now)
 	if len(got) != apitypes.MaxShortages || got[0].Scope != "tn_068" {
 		t.Errorf("got %v, want the accounts from tn_068 on", got)
+	}
+}
+
+func TestQuotaNotesWhoGivesWay(t *testing.T) {
+	var s Shortages
+	q := New(2)
+	q.NoteIn(&s, "slots")
+	take := func(account string) { q.Lease(account, func() {}).Take(1) }
+	take("tn_many")
+	take("tn_many")
+	if got := s.Recent(time.Now()); got != nil {
+		t.Errorf("shortages within the limit: %v", got)
+	}
+	take("tn_few") // evicts
+	long := strings.Repeat("x", apitypes.MaxShortageScope-1)
+	take(long + "é") // is refused
+	want := []apitypes.Shortage{{Resource: "slots", Scope: "tn_many"}, {Resource: "slots", Scope: long}}
+	if got := s.Recent(time.Now()); !slices.Equal(got, want) {
+		t.Errorf("got %v, want %v", got, want)
 	}
 }
