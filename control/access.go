@@ -107,7 +107,7 @@ func (s gate) admit(called call) func(huma.Context, func(huma.Context)) {
 				c.address = s.proxies.Client(r)
 				c.viewer = s.locator.locate(c.address)
 			}
-			if called.changes() {
+			if called.audited(c) {
 				c.request = s.keepRequest(r)
 			}
 			next(huma.WithValue(ctx, callerKey{}, c))
@@ -147,7 +147,7 @@ func (s gate) identify(r *http.Request, called call) (c caller, err error) {
 	case everybody, probes:
 		ok = true
 	case viewerToken:
-		return s.viewer(key)
+		return s.tokenHolder(key, called.publishers)
 	case accountKey:
 		return s.account(r.Context(), key)
 	case streamKey:
@@ -188,8 +188,8 @@ func (s gate) isRelay(r *http.Request, key string) bool {
 	return s.meters.OwnsToken(node, key) || s.isMemberToken(node, key)
 }
 
-// viewer checks a viewer's token the way a relay does.
-func (s gate) viewer(key string) (c caller, err error) {
+// tokenHolder checks the token of a viewer, or of a publisher if those are accepted, the way a relay does.
+func (s gate) tokenHolder(key string, publishers bool) (c caller, err error) {
 	t := s.docs.Snapshot()
 	if t == nil {
 		return c, errNotReady
@@ -198,7 +198,7 @@ func (s gate) viewer(key string) (c caller, err error) {
 	if refused, ok := errors.AsType[*token.Error](err); ok && refused.Code == token.Closed {
 		return c, store.ErrEnded
 	}
-	if err != nil || claims.ID == "" || len(claims.Publish) > 0 || tokenid.IsClip(claims.ID) { // those have no seat
+	if err != nil || claims.ID == "" || len(claims.Publish) > 0 && !publishers || tokenid.IsClip(claims.ID) {
 		return c, access.ErrDenied
 	}
 	if t.IsSuspended(scope) {

@@ -6,6 +6,7 @@ import (
 	"encoding/json"
 	"net/http"
 	"reflect"
+	"slices"
 	"strings"
 	"sync"
 
@@ -25,6 +26,7 @@ type call struct {
 	method, path string
 	who          credential
 	members      bool   // a relay that has joined may use its key in place of the meter key
+	publishers   bool   // a publisher may use its token in place of a viewer's
 	role         Role   // of operators; "" = Read for GET, else Administer
 	name         string // operationId, and its label in metrics
 	summary      string
@@ -54,14 +56,15 @@ func (c call) byOperators() bool {
 	return c.who == operatorKey || c.who == ownerKey || c.who == accountCall
 }
 
-// changes reports whether the audit trail tells of the call. Tokens are not in it: GET /v1/tokens lists them.
-func (c call) changes() bool {
-	return c.byOperators() && c.method != http.MethodGet && !c.forToken()
+// audited reports whether the audit trail tells of the call. It has all changes, and the tokens with which operators reach the
+// media of customers. Those that accounts get for themselves are only listed by GET /v1/tokens.
+func (c call) audited(by caller) bool {
+	return c.byOperators() && c.method != http.MethodGet && (by.scope == "" || !c.forToken())
 }
 
 // forToken reports whether accounts get a token with the call.
 func (c call) forToken() bool {
-	return c.name == "publisher-token" || c.name == "viewer-token" || c.name == "clip"
+	return slices.Contains(store.TokenCalls, c.name)
 }
 
 // refusals are descriptions by status code.
@@ -120,7 +123,7 @@ func (s *Server) register(api huma.API) {
 	add(s, api, call{method: "POST", path: "/v1/tokens/ingest", who: streamKey, name: "ingest-token", summary: "Create a token for publishing the stream of a stream key"}, tokens.ingestToken)
 	add(s, api, call{method: "POST", path: "/v1/tokens/viewer", who: accountCall, role: Operate, name: "viewer-token", summary: "Give a viewer a seat", also: reflect.TypeFor[Waiting](), refused: seatRefused}, viewers.viewerToken)
 	add(s, api, call{method: "POST", path: "/v1/play/{id}/admit", who: everybody, name: "admit", summary: "Take a seat in a public stream", also: reflect.TypeFor[Waiting](), refused: seatRefused}, viewers.play)
-	add(s, api, call{method: "POST", path: "/v1/tokens/refresh", who: viewerToken, name: "refresh", summary: "Renew the token of a seat", refused: seatLost}, viewers.refresh)
+	add(s, api, call{method: "POST", path: "/v1/tokens/refresh", who: viewerToken, publishers: true, name: "refresh", summary: "Renew the token of a viewer or a publisher", refused: seatLost}, viewers.refresh)
 	add(s, api, call{method: "GET", path: "/v1/tokens", who: ownerKey, name: "list-tokens", summary: "List valid tokens and the relays where they are in use"}, tokens.listTokens)
 	add(s, api, call{method: "DELETE", path: "/v1/tokens/{id}", who: ownerKey, role: Operate, name: "kick", summary: "Close a token, end its sessions on all relays, and end its seat"}, tokens.kick)
 	add(s, api, call{method: "POST", path: "/v1/measurements", who: viewerToken, name: "measure", summary: "Report measured latencies of relays, or stalls"}, s.players.measure)

@@ -53,7 +53,7 @@ func TestFirstTokenWaitsForTheBoundary(t *testing.T) {
 	}
 	synctest.Test(t, func(t *testing.T) {
 		time.Sleep(time.Until(above.Created))
-		if _, err := i.s.tokens.signer.sign(newPublisher(v, 0), v); err != nil || time.Since(above.Created) != ownership.Settle {
+		if _, err := i.s.tokens.signer.sign(newPublisher(v, newLifetime(time.Hour, time.Time{})), v); err != nil || time.Since(above.Created) != ownership.Settle {
 			t.Errorf("a token after %v, want %v: %v", time.Since(above.Created), ownership.Settle, err)
 		}
 	})

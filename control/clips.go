@@ -40,6 +40,7 @@ func (s recordingAPI) clip(ctx context.Context, in *clipRequest) (*oneClip, erro
 	if err != nil {
 		return nil, err
 	}
+	about(ctx, "recordings", in.ID)
 	asked, directory := cmp.Or(in.Body, new(clipBody)), s.addresses.directory()
 	jwt, expires, err := s.signClip(scope, r, asked.TTL)
 	if err != nil {
@@ -84,7 +85,11 @@ func (s recordingAPI) signClip(scope string, r apitypes.ListedRecording, ttl int
 		Scope: token.Scope{Root: scope, Subscribe: token.Patterns{pattern}},
 		ID:    tokenid.New(r.Stream, tokenid.ForClip(access.NewID(""))), Subject: "clip",
 	}
-	claims.IssuedAt, claims.Expires = tokenTimes(ttl, clipLife)
+	life, err := requestedLifetime(ttl, 0, clipLife)
+	if err != nil {
+		return "", expires, err
+	}
+	claims.IssuedAt, claims.Expires = life.issued, life.expires
 	jwt, err = known.Signer(claims.IssuedAt).Sign(claims)
 	return jwt, claims.Expires, err
 }

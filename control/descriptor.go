@@ -22,6 +22,7 @@ type Descriptor struct {
 	Token           string            `json:"token" doc:"JWT for the relay"`
 	TokenID         string            `json:"token_id"`
 	ExpiresAt       int64             `json:"expires_at" doc:"expiry of the token, in Unix seconds"`
+	EndsAt          int64             `json:"ends_at,omitempty" doc:"the time that no renewal passes, in Unix seconds; absent = there is none"`
 	Relays          []selection.Relay `json:"relays" nullable:"false" doc:"relays to watch from, in the order to try them"`
 	Ahead           int               `json:"ahead,omitempty" doc:"number of relays to connect to at once; the others are for when these fail; absent = all"`
 	RelayCertSHA256 string            `json:"relay_cert_sha256,omitempty" doc:"SHA-256 fingerprints of certificates to trust, in hex, separated by commas"`
@@ -50,22 +51,13 @@ type seated struct {
 	Body   any
 }
 
-// tokenTimes returns the issue and expiry times for a requested lifetime in seconds; 0 = the default.
-func tokenTimes(ttl int64, usual time.Duration) (issued, expires time.Time) {
-	life := usual
-	if ttl > 0 {
-		life = time.Duration(ttl) * time.Second
-	}
-	issued = now()
-	return issued, issued.Add(life)
-}
-
-// viewerTokenID returns a new id for a token of a seat.
-func viewerTokenID(known *agentdocs.Snapshot, stream, subject string) string {
+// viewerTokenID returns a new id for a token of a seat. end is its final end, or zero.
+func viewerTokenID(known *agentdocs.Snapshot, stream, subject string, end time.Time) string {
+	id := tokenid.New(stream, tokenid.WithEnd(access.NewID(""), end))
 	if known.OneViewer(stream) {
-		return tokenid.ForOneViewer(newTokenID(stream), stream, subject)
+		return tokenid.ForOneViewer(id, stream, subject)
 	}
-	return newTokenID(stream)
+	return id
 }
 
 // signer signs the tokens of viewers and publishers.
@@ -110,13 +102,14 @@ func (s viewerAPI) describe(at selection.Viewer, t store.Token, v store.Stream, 
 	}
 	offer := s.tracker.Offer(at, v.ID, fresh)
 	return &seated{Status: http.StatusOK, Body: Descriptor{
-		Stream: v.ID, Broadcast: v.Namespace, Token: signed, TokenID: t.ID, ExpiresAt: t.Expires.Unix(),
+		Stream: v.ID, Broadcast: v.Namespace, Token: signed, TokenID: t.ID, ExpiresAt: t.Expires.Unix(), EndsAt: unixOrZero(tokenid.End(t.ID)),
 		Relays: offer.In(v.Scope), Ahead: offer.Ahead, RelayCertSHA256: s.pins.Of(offer.Relays...), Degraded: offer.Degraded, Steering: offer.Steering,
 	}}, nil
 }
 
 // seat gives a viewer a seat, or a place in the waiting room.
-func (s viewerAPI) seat(ctx context.Context, at selection.Viewer, v store.Stream, t store.Token, ticket string) (*seated, error) {
+func (s viewerAPI) seat(ctx context.Context, at selection.Viewer, v store.Stream, subject string, life lifetime, ticket string) (*seated, error) {
+	t := store.Token{Subject: subject, Issued: life.issued, Expires: life.expires}
 	known := s.docs.Snapshot()
 	if known == nil {
 		return nil, errNotReady
@@ -137,7 +130,7 @@ func (s viewerAPI) seat(ctx context.Context, at selection.Viewer, v store.Stream
 	if ticket == "" {
 		ticket = access.NewID("tk_")
 	}
-	t.ID, t.Scope, t.Stream = viewerTokenID(known, v.ID, t.Subject), v.Scope, v.ID
+	t.ID, t.Scope, t.Stream = viewerTokenID(known, v.ID, t.Subject, life.end), v.Scope, v.ID
 	place, err := s.limits.Seat(ctx, v, t, ticket)
 	settle(err == nil && place.Seated)
 	if err != nil {

@@ -70,16 +70,20 @@ func (s viewerAPI) saveRenewals(ctx context.Context) error {
 	}
 }
 
-// renew gives the calling viewer a new token for the same seat.
+// renew gives the caller a new token: a viewer for the same seat, and a publisher under the same id.
 func (s viewerAPI) renew(ctx context.Context, t store.Token) (store.Stream, store.Token, error) {
 	c := callerOf(ctx)
-	v, fresh, err := s.store.Renew(ctx, c.tokenID, t)
+	renew := s.store.Renew
+	if t.Publisher {
+		renew = s.store.RenewPublisher
+	}
+	v, fresh, err := renew(ctx, c.tokenID, t)
 	if errors.Is(err, store.ErrEnded) { // or it was renewed during an outage and the store does not know
 		n, failure := s.store.Hold(ctx, store.Token{ID: c.tokenID, Expires: c.claims.Expires})
 		if failure != nil { // the outage goes on
 			err = failure
 		} else if n > 0 {
-			v, fresh, err = s.store.Renew(ctx, c.tokenID, t)
+			v, fresh, err = renew(ctx, c.tokenID, t)
 		}
 	}
 	if store.Failed(err) {
@@ -92,15 +96,19 @@ func (s viewerAPI) renew(ctx context.Context, t store.Token) (store.Stream, stor
 // its id, by which other instances can close it.
 func (s viewerAPI) renewOffline(ctx context.Context, t store.Token, failure error) (v store.Stream, _ store.Token, err error) {
 	c := callerOf(ctx)
-	r, ok := s.docs.Snapshot().StreamOf(c.scope, c.claims.Subscribe)
+	r, ok := s.docs.Snapshot().StreamOf(c.scope, slices.Concat(c.claims.Subscribe, c.claims.Publish))
 	if !ok || t.Issued.Sub(s.docs.LastRead()) > maxOffline {
 		return v, t, failure
 	}
 	if store.Anonymous(c.claims.Subject) && !r.Public {
 		return v, t, store.ErrEnded
 	}
-	v = store.Stream{ID: r.Stream, Scope: r.Scope, Namespace: r.Namespace, Rewind: r.Rewind}
+	v = store.Stream{ID: r.Stream, Scope: r.Scope, Namespace: r.Namespace, Rewind: r.Rewind, Region: r.Region}
 	t.ID, t.Scope, t.Stream, t.Subject = c.tokenID, r.Scope, r.Stream, c.claims.Subject
+	if t.Publisher { // it has no seat whose turn could end
+		s.renewals.add(t.ID, t.Expires)
+		return v, t, nil
+	}
 	ends, err := s.store.TurnEnds(ctx, t.Stream, t.Subject)
 	switch {
 	case errors.Is(err, store.ErrNotFound), err == nil && ends != nil && !t.Issued.Before(*ends):

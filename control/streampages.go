@@ -19,6 +19,9 @@ const (
 	maxNamespace      = 1024 // as in the schema of newStream, which forms do not pass through
 )
 
+// operatorViewing is how long the button on a stream's page lets an operator watch. The audit trail has no entries for renewals.
+const operatorViewing = 12 * time.Hour
+
 // streamDesk adds the setup of streams to the operator's pages.
 type streamDesk struct {
 	desk
@@ -139,6 +142,7 @@ func (d *streamDesk) RemoveKey(ctx context.Context, stream, key string) error {
 func (d *streamDesk) ViewerToken(ctx context.Context, stream string) (token string, err error) {
 	in := new(viewerRequest)
 	in.Body.Stream, in.Body.Subject = stream, "operator:"+callerOf(ctx).operator.Name
+	in.Body.EndsAt = now().Add(operatorViewing).Unix()
 	err = d.does(ctx, "viewer-token", "streams/"+stream, func(ctx context.Context) error {
 		out, err := d.viewers.viewerToken(ctx, in)
 		if err != nil {

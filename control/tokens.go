@@ -30,7 +30,8 @@ type tokenAPI struct {
 type publisherRequest struct {
 	Body struct {
 		Stream  string `json:"stream" maxLength:"200" doc:"st_…"`
-		TTL     int64  `json:"ttl_s,omitempty" minimum:"60" maximum:"604800" doc:"lifetime of the token in seconds; default: a day"`
+		TTL     int64  `json:"ttl_s,omitempty" minimum:"10" maximum:"604800" doc:"lifetime of the token in seconds; default: a day"`
+		EndsAt  int64  `json:"ends_at,omitempty" minimum:"1" maximum:"99999999999" doc:"until when its holder can renew it, in Unix seconds; default: it ends with its first lifetime"`
 		Encoder string `json:"encoder,omitempty" maxLength:"100" doc:"a name for the encoder, the same when its token is renewed; the status of the stream and webhooks tell encoders apart by it"`
 		Region  string `json:"region,omitempty" maxLength:"63" doc:"id of the region whose origin comes first; default: that of the stream"`
 	}
@@ -49,8 +50,13 @@ func (s tokenAPI) publisherToken(ctx context.Context, in *publisherRequest) (*pu
 	if err := checkName("encoder", in.Body.Encoder); err != nil {
 		return nil, err
 	}
+	about(ctx, "streams", v.ID)
 	v.Region = cmp.Or(in.Body.Region, v.Region)
-	t := newPublisher(v, in.Body.TTL)
+	life, err := requestedLifetime(in.Body.TTL, in.Body.EndsAt, publisherLife)
+	if err != nil {
+		return nil, err
+	}
+	t := newPublisher(v, life)
 	if in.Body.Encoder != "" {
 		t.Subject = encoderMark + in.Body.Encoder
 	}
@@ -69,7 +75,7 @@ func (s tokenAPI) ingestToken(ctx context.Context, _ *nothing) (*publisherAnswer
 	if err := s.limits.AllowCall(v.Scope, true); err != nil {
 		return nil, err
 	}
-	t := newPublisher(v, 0)
+	t := newPublisher(v, newLifetime(publisherLife, time.Time{}))
 	t.Subject = key.ID
 	return s.publish(v, t, func(t store.Token) (store.Token, error) {
 		err := s.limits.AddPublisher(ctx, v.Scope, func() (err error) {
@@ -88,10 +94,9 @@ func withdrawn(err error) error {
 	return err
 }
 
-func newPublisher(v store.Stream, ttl int64) store.Token {
-	t := store.Token{ID: store.TokenID(v.ID, tokenid.ForPublisher(access.NewID(""))), Scope: v.Scope, Stream: v.ID, Publisher: true}
-	t.Issued, t.Expires = tokenTimes(ttl, publisherLife)
-	return t
+func newPublisher(v store.Stream, life lifetime) store.Token {
+	id := tokenid.New(v.ID, tokenid.ForPublisher(tokenid.WithEnd(access.NewID(""), life.end)))
+	return store.Token{ID: id, Scope: v.Scope, Stream: v.ID, Publisher: true, Issued: life.issued, Expires: life.expires}
 }
 
 // publish saves a publisher's token and returns what its holder needs. save may return another token instead.
@@ -122,6 +127,7 @@ func (s tokenAPI) publish(v store.Stream, t store.Token, save func(store.Token) 
 		out.Body.URLs = append(out.Body.URLs, r.URL+v.Scope)
 	}
 	out.Body.Token, out.Body.TokenID, out.Body.ExpiresAt = signed, t.ID, t.Expires.Unix()
+	out.Body.EndsAt = finalEnd(t.ID, true, t.Expires).Unix()
 	out.Body.RelayCertSHA256 = s.pins.Of(append([]selection.Relay{origins.One}, origins.All...)...)
 	return out, nil
 }
@@ -153,7 +159,8 @@ func (s tokenAPI) listTokens(ctx context.Context, in *tokenFilter) (*tokenList, 
 	for i, t := range all {
 		out.Body.Tokens[i] = Token{
 			ID: t.ID, Scope: t.Scope, Stream: t.Stream, Namespace: names[t.Stream], Subject: t.Subject,
-			Publisher: t.Publisher, Issued: t.Issued, Expires: t.Expires, Nodes: append([]string{}, s.tracker.Places(t.ID)...),
+			Publisher: t.Publisher, Issued: t.Issued, Expires: t.Expires, Ends: tokenid.End(t.ID),
+			Nodes: append([]string{}, s.tracker.Places(t.ID)...),
 		}
 	}
 	return out, err

@@ -10,7 +10,6 @@ import (
 	"strings"
 	"time"
 
-	"github.com/moqmesh/moqmesh/control/internal/access"
 	"github.com/moqmesh/moqmesh/control/internal/ledger"
 	"github.com/moqmesh/moqmesh/control/internal/store"
 	"github.com/moqmesh/moqmesh/internal/controlapi/apitypes"
@@ -176,6 +175,3 @@ func usageSheet(u UsageDocumentBody, q ledger.Query) *usageDocument {
 	}
 	return out
 }
-
-// newTokenID returns an id for a token of a stream, which the reports of its sessions repeat.
-func newTokenID(stream string) string { return store.TokenID(stream, access.NewID("")) }

@@ -17,7 +17,7 @@ import (
 	"github.com/moqmesh/moqmesh/internal/up/state"
 )
 
-// linkLife is how long the links to a private stream are valid, which is the most that the API allows.
+// linkLife is how long the links to a private stream are valid. It is the longest lifetime of a token, since HLS players renew none.
 const linkLife = 24 * time.Hour
 
 // linkViewer is the subject of those links, so that all of them share one seat.
@@ -122,7 +122,8 @@ func (s *Summary) addStream(ctx context.Context, api *controlapi.Client, saved s
 		return nil
 	}
 	var seat struct{ Token string }
-	_, err = api.Change(ctx, http.MethodPost, "/v1/tokens/viewer", controlapi.Fields{"stream": stream.ID, "subject": linkViewer, "ttl_s": linkLife.Seconds()}, &seat)
+	link := controlapi.Fields{"stream": stream.ID, "subject": linkViewer, "ttl_s": linkLife.Seconds(), "ends_at": time.Now().Add(linkLife).Unix()}
+	_, err = api.Change(ctx, http.MethodPost, "/v1/tokens/viewer", link, &seat)
 	if statusOf(err) != 0 {
 		s.note("There is no link to watch: " + err.Error() + ".")
 		return nil

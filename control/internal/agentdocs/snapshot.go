@@ -149,14 +149,14 @@ func (t *Snapshot) Empty() bool {
 	return t != nil && len(t.Scopes)+len(t.Suspended)+len(t.Closed)+len(t.Deleted)+len(t.Members) == 0
 }
 
-// StreamOf finds the stream that a viewer's token is for.
-func (t *Snapshot) StreamOf(scope string, watches token.Patterns) (store.Route, bool) {
+// StreamOf finds the stream that a token with some patterns is for.
+func (t *Snapshot) StreamOf(scope string, patterns token.Patterns) (store.Route, bool) {
 	i := slices.IndexFunc(t.Streams, func(r store.Route) bool {
 		if r.Scope != scope {
 			return false
 		}
 		below, err := token.Below(r.Namespace)
-		return err == nil && slices.Contains(watches, below) // another pattern may cover its recordings
+		return err == nil && slices.Contains(patterns, below) // another pattern may cover its recordings
 	})
 	if i < 0 {
 		return store.Route{}, false

@@ -11,12 +11,15 @@ import (
 	"time"
 )
 
-// Bounds of the audit trail. Accounts cannot crowd out operators: each kind has room of its own. Among accounts,
-// those with the most entries lose their oldest.
+// Bounds of the audit trail. The changes of accounts, those of operators, and operators' calls for tokens each have room of their
+// own, so that none crowds out another. Among accounts, those with the most entries lose their oldest.
 const (
 	ChangesKeep = 400 * 24 * time.Hour
 	MaxChanges  = 25_000
 )
+
+// TokenCalls are the calls of the API that issue a token.
+var TokenCalls = []string{"publisher-token", "viewer-token", "clip"}
 
 // Change is an entry of the audit trail: who changed what, when and from where.
 type Change struct {
@@ -109,16 +112,19 @@ func forgetChanges(ctx context.Context, tx *sql.Tx, now time.Time) error {
 	if _, err := tx.ExecContext(ctx, `DELETE FROM changes WHERE id < $1`, changeID(now.Add(-ChangesKeep))); err != nil {
 		return err
 	}
-	_, err := tx.ExecContext(ctx, `DELETE FROM changes WHERE operator = 1 AND id <=
-		(SELECT id FROM changes WHERE operator = 1 ORDER BY id DESC LIMIT 1 OFFSET $1)`, MaxChanges)
-	if err != nil {
-		return err
+	forTokens := `call IN ('` + strings.Join(TokenCalls, `', '`) + `')`
+	for _, kind := range []string{`operator = 1 AND ` + forTokens, `operator = 1 AND NOT ` + forTokens} {
+		_, err := tx.ExecContext(ctx, `DELETE FROM changes WHERE `+kind+` AND id <=
+			(SELECT id FROM changes WHERE `+kind+` ORDER BY id DESC LIMIT 1 OFFSET $1)`, MaxChanges)
+		if err != nil {
+			return err
+		}
 	}
 	var surplus int64
 	if err := tx.QueryRowContext(ctx, `SELECT COUNT(*) - $1 FROM changes WHERE operator = 0`, MaxChanges).Scan(&surplus); err != nil || surplus <= 0 {
 		return err
 	}
-	_, err = tx.ExecContext(ctx, `DELETE FROM changes WHERE id IN (SELECT id FROM
+	_, err := tx.ExecContext(ctx, `DELETE FROM changes WHERE id IN (SELECT id FROM
 		(SELECT id, ROW_NUMBER() OVER (PARTITION BY who ORDER BY id DESC) AS age FROM changes WHERE operator = 0) AS aged
 		ORDER BY age DESC, id LIMIT $1)`, surplus)
 	return err

@@ -10,21 +10,25 @@ import (
 // HoldBatch is the most tokens to pass to [Store.Hold], because requests for seats wait meanwhile.
 const HoldBatch = 250
 
-// Hold extends the seats of tokens that were renewed under the same id while the store took no changes. It uses ID and
-// Expires, and returns how many seats were extended. Ended seats do not come back.
+// Hold extends the tokens that were renewed under the same id while the store took no changes, and their seats. It uses ID and
+// Expires, and returns how many were extended. Ended seats do not come back.
 func (s *Store) Hold(ctx context.Context, all ...Token) (held int, err error) {
 	err = s.changeUnsynced(ctx, "hold seats", func(tx *sql.Tx) error {
 		held = 0
 		for _, t := range all {
 			was, err := tokenByID(ctx, tx, t.ID)
-			if errors.Is(err, sql.ErrNoRows) || err == nil && (was.Publisher || !was.Expires.Before(t.Expires)) {
+			if errors.Is(err, sql.ErrNoRows) || err == nil && !was.Expires.Before(t.Expires) {
 				continue
 			}
 			if err != nil {
 				return err
 			}
-			err = changed(tx.ExecContext(ctx, `UPDATE seats SET expires_ms = CASE WHEN expires_ms > $3 THEN expires_ms ELSE $3 END
-				WHERE stream = $1 AND subject = $2`, was.Stream, was.Subject, toMs(t.Expires)))
+			if was.Publisher {
+				err = lockStream(ctx, tx, was.Stream)
+			} else {
+				err = changed(tx.ExecContext(ctx, `UPDATE seats SET expires_ms = CASE WHEN expires_ms > $3 THEN expires_ms ELSE $3 END
+					WHERE stream = $1 AND subject = $2`, was.Stream, was.Subject, toMs(t.Expires)))
+			}
 			if errors.Is(err, ErrNotFound) {
 				continue
 			}

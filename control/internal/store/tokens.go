@@ -3,6 +3,7 @@ package store
 import (
 	"context"
 	"database/sql"
+	"errors"
 	"fmt"
 	"time"
 )
@@ -29,6 +30,34 @@ func (s *Store) AddToken(ctx context.Context, t Token) error {
 		}
 		return addToken(ctx, tx, t)
 	})
+}
+
+// RenewPublisher extends a publisher's token, which keeps its id, so that closing it closes all its renewals. The caller sets
+// Issued and Expires of t. The results are those of [Store.Renew].
+func (s *Store) RenewPublisher(ctx context.Context, id string, t Token) (v Stream, _ Token, err error) {
+	err = s.change(ctx, "renew token", func(tx *sql.Tx) error {
+		was, err := tokenByID(ctx, tx, id)
+		if errors.Is(err, sql.ErrNoRows) {
+			return lost(ctx, tx, id)
+		}
+		if err == nil {
+			err = lockStream(ctx, tx, was.Stream) // whoever closes the token waits, and then sees its new expiry
+		}
+		if err == nil {
+			err = changed(tx.ExecContext(ctx, `UPDATE tokens SET expires_ms = CASE WHEN expires_ms > $2 THEN expires_ms ELSE $2 END
+				WHERE id = $1 AND publisher = 1`, id, toMs(t.Expires)))
+		}
+		if errors.Is(err, ErrNotFound) {
+			return ErrEnded
+		}
+		if err != nil {
+			return err
+		}
+		t.ID, t.Scope, t.Stream, t.Subject, t.Publisher = id, was.Scope, was.Stream, was.Subject, true
+		v, err = stream(ctx, tx, was.Stream)
+		return err
+	})
+	return v, t, err
 }
 
 func addToken(ctx context.Context, q querier, t Token) error {
@@ -72,6 +101,9 @@ func (s *Store) Kick(ctx context.Context, now time.Time, scope, id string) error
 		case scope != "" && t.Scope != scope, !now.Before(t.Expires):
 			return ErrNotFound
 		case t.Publisher:
+			if err := lockStream(ctx, tx, t.Stream); err != nil { // otherwise a renewal might outlast its closing
+				return err
+			}
 			return closeTokens(ctx, tx, now, `id = $2`, id)
 		}
 		return endSeats(ctx, tx, now, seat{t.Stream, t.Subject})

@@ -80,6 +80,7 @@ type Token struct {
 	Publisher bool      `json:"publisher,omitempty"`
 	Issued    time.Time `json:"issued"`
 	Expires   time.Time `json:"expires"`
+	Ends      time.Time `json:"ends,omitzero" required:"false" doc:"the ends_at that it was given; absent = none"`
 	Nodes     []string  `json:"nodes" nullable:"false" doc:"relays where it has a session"`
 }
 
@@ -103,6 +104,7 @@ type PublisherAnswerBody struct {
 	Token           string   `json:"token" doc:"JWT for the relay"`
 	TokenID         string   `json:"token_id"`
 	ExpiresAt       int64    `json:"expires_at" doc:"expiry of the token, in Unix seconds"`
+	EndsAt          int64    `json:"ends_at,omitempty" doc:"the time that no renewal passes, in Unix seconds"`
 	RelayCertSHA256 string   `json:"relay_cert_sha256,omitempty"`
 }
 

@@ -1,0 +1,155 @@
+package control
+
+import (
+	"fmt"
+	"strings"
+	"testing"
+	"time"
+
+	"github.com/moqmesh/moqmesh/internal/controlapi/apitypes"
+	"github.com/moqmesh/moqmesh/internal/controlapi/tokenid"
+	"github.com/moqmesh/moqmesh/token"
+)
+
+// issue gets the token of a viewer or a publisher. fields continue the JSON object of the request.
+func (i *instance) issue(role, key, stream, fields string) Descriptor {
+	i.t.Helper()
+	return read[Descriptor](i.call("POST", "/v1/tokens/"+role, key, fmt.Sprintf(`{"stream":%q%s}`, stream, fields)).want(200))
+}
+
+func (i *instance) renewed(old Descriptor) Descriptor {
+	i.t.Helper()
+	return read[Descriptor](i.call("POST", "/v1/tokens/refresh", old.Token, "").want(200))
+}
+
+func (i *instance) claims(jwt string) token.Claims {
+	i.t.Helper()
+	claims, _, err := i.s.docs.Snapshot().Verify(time.Now(), jwt)
+	if err != nil {
+		i.t.Fatal(err)
+	}
+	return claims
+}
+
+func TestNoRenewalPassesTheEnd(t *testing.T) {
+	i := start(t, settings(t))
+	_, key := i.account()
+	stream := i.stream(key, `{"namespace":"cam","one_viewer_per_seat":true}`)
+	for _, role := range []string{"viewer", "publisher"} {
+		end := time.Now().Unix() + 100
+		d := i.issue(role, key, stream, fmt.Sprintf(`,"ttl_s":3600,"ends_at":%d`, end))
+		for n := range 12 { // more than a seat gets new ids for
+			if signed := i.claims(d.Token).Expires.Unix(); signed != end || d.ExpiresAt != end || d.EndsAt != end {
+				t.Fatalf("%s after %d renewals: exp %d, expires_at %d, ends_at %d; want %d", role, n, signed, d.ExpiresAt, d.EndsAt, end)
+			}
+			d = i.renewed(d)
+		}
+		i.call("POST", "/v1/tokens/"+role, key, fmt.Sprintf(`{"stream":%q,"ends_at":%d}`, stream, end-200)).want(400)
+		i.call("POST", "/v1/tokens/"+role, key, fmt.Sprintf(`{"stream":%q,"ends_at":%d000}`, stream, end)).want(400) // milliseconds
+	}
+}
+
+func TestRenewedLifetime(t *testing.T) {
+	issued := now().Add(-20 * time.Second)
+	expires, publishes := issued.Add(30*time.Second), token.Scope{Publish: token.Patterns{token.Everything}}
+	ending := tokenid.New("st_0123456789abcdef", tokenid.WithEnd("x", issued.Add(time.Hour)))
+	for name, c := range map[string]struct {
+		old  token.Claims
+		want time.Duration // 0 = it expires with the old one
+	}{
+		"a viewer without an end":    {token.Claims{ID: "x"}, 10 * time.Minute},
+		"a viewer with an end":       {token.Claims{ID: ending}, 30 * time.Second},
+		"a publisher without an end": {token.Claims{ID: "x", Scope: publishes}, 0},
+		"a publisher with an end":    {token.Claims{ID: ending, Scope: publishes}, 30 * time.Second},
+	} {
+		c.old.IssuedAt, c.old.Expires = issued, expires
+		got := renewedLifetime(c.old, 10*time.Minute)
+		want := expires
+		if c.want != 0 {
+			want = got.issued.Add(c.want)
+		}
+		if !got.expires.Equal(want) {
+			t.Errorf("%s: expires at %v, want %v", name, got.expires, want)
+		}
+	}
+}
+
+func TestTokenWithoutAnEndIsWarnedOf(t *testing.T) {
+	i := start(t, settings(t))
+	_, key := i.account()
+	d := i.renewed(i.issue("viewer", key, i.stream(key, `{"namespace":"cam"}`), `,"ttl_s":60`))
+	if left := time.Until(time.Unix(d.ExpiresAt, 0)); left < 5*time.Minute || d.EndsAt != 0 {
+		t.Errorf("the renewal lasts %v and ends at %d; want token_ttl and no end", left, d.EndsAt)
+	}
+	if !strings.Contains(i.log.String(), "send ends_at too") {
+		t.Error("the log has no warning")
+	}
+}
+
+func TestPublisherRenews(t *testing.T) {
+	i := start(t, settings(t))
+	_, key := i.account()
+	stream := i.stream(key, `{"namespace":"cam"}`)
+	first := i.issue("publisher", key, stream, fmt.Sprintf(`,"ttl_s":60,"encoder":"studio","ends_at":%d`, time.Now().Unix()+3600))
+	final := i.issue("publisher", key, stream, `,"ttl_s":60`)
+	last := first
+	eventually(t, "a renewal lasts longer", func() bool {
+		last = i.renewed(last)
+		return last.ExpiresAt > final.ExpiresAt
+	})
+	if claims := i.claims(last.Token); len(claims.Publish) != 1 || len(claims.Subscribe) != 0 || claims.Subject != "encoder:studio" || len(last.Relays) == 0 {
+		t.Errorf("the renewal has %+v at %v", claims, last.Relays)
+	}
+	if again := i.renewed(final); again.ExpiresAt != final.ExpiresAt || again.EndsAt != final.ExpiresAt || final.EndsAt != final.ExpiresAt {
+		t.Errorf("a token without ends_at was %+v, and is now %+v", final, again)
+	}
+	i.call("POST", "/v1/measurements", last.Token, `{}`).want(401)
+
+	i.call("DELETE", "/v1/tokens/"+first.TokenID, key, "").want(204)
+	i.call("POST", "/v1/tokens/refresh", last.Token, "").want(410)
+	for _, closed := range i.s.docs.Snapshot().Closed {
+		if closed.Expires.Unix() < last.ExpiresAt {
+			t.Errorf("the id is closed until %v, but its renewal lasts until %d", closed.Expires, last.ExpiresAt)
+		}
+	}
+}
+
+func TestPublisherRenewsWithoutTheStore(t *testing.T) {
+	cfg := settings(t)
+	fill := storeOnSmallDisk(t, &cfg)
+	i := start(t, cfg)
+	_, key := i.account()
+	first := i.issue("publisher", key, i.stream(key, `{"namespace":"cam"}`), fmt.Sprintf(`,"ttl_s":60,"ends_at":%d`, time.Now().Unix()+3600))
+	end := fill(t)
+	last := first
+	eventually(t, "a renewal lasts longer while the store fails", func() bool {
+		failing := i.storeUp() == "0"
+		last = i.renewed(last)
+		return failing && last.ExpiresAt > first.ExpiresAt
+	})
+	end()
+	eventually(t, "the store has the renewal", func() bool {
+		listed := read[struct{ Tokens []apitypes.Token }](i.call("GET", "/v1/tokens", key, "")).Tokens
+		return len(listed) == 1 && listed[0].Expires.Unix() == last.ExpiresAt
+	})
+}
+
+func TestOperatorsTokensAreAudited(t *testing.T) {
+	i := start(t, settings(t))
+	scope, key := i.account()
+	stream := i.stream(key, `{"namespace":"cam"}`)
+	i.reportRun(scope + "/cam")
+	i.reportService("archive", apitypes.ServiceReport{Kind: apitypes.ArchiveService, Archive: "one", URLs: []string{"https://archive.example/"}})
+	for _, by := range []string{key, testOperator} {
+		i.issue("viewer", by, stream, "")
+		i.issue("publisher", by, stream, "")
+		eventually(t, "the archive has an address", func() bool { return i.call("POST", "/v1/recordings/rc_a/clip", by, "").status == 200 })
+	}
+	trail := i.call("GET", "/v1/changes", testOperator, "").want(200).body
+	for call, target := range map[string]string{"viewer-token": "streams/" + stream, "publisher-token": "streams/" + stream, "clip": "recordings/rc_a"} {
+		entry := fmt.Sprintf(`"operator":true,"call":%q,"target":%q`, call, target)
+		if !strings.Contains(trail, entry) || strings.Count(trail, `"call":"`+call) != 1 {
+			t.Errorf("want only the operator's %s in the trail:\n%s", call, trail)
+		}
+	}
+}

@@ -1,0 +1,44 @@
+package tokenid
+
+import (
+	"strconv"
+	"strings"
+	"time"
+)
+
+// The random text of an id may follow marks, each of which ends with a hyphen. The marks of publishers and clips come first.
+const endMark = "e" // and Unix seconds in base 36
+
+// WithEnd marks the random text of a token that no renewal takes beyond a time; zero = there is none. The id is signed, so
+// the end holds even while the API cannot read its store.
+func WithEnd(random string, end time.Time) string {
+	if end.IsZero() {
+		return random
+	}
+	return endMark + strconv.FormatInt(end.Unix(), 36) + "-" + random
+}
+
+// End returns the time that [WithEnd] has put into an id; zero = none.
+func End(id string) time.Time {
+	value, _ := mark(id, endMark)
+	seconds, err := strconv.ParseInt(value, 36, 64)
+	if err != nil {
+		return time.Time{}
+	}
+	return time.Unix(seconds, 0).UTC()
+}
+
+// mark returns the rest of the mark that begins with a letter, and whether the id has one.
+func mark(id, letter string) (value string, found bool) {
+	rest := id[strings.IndexByte(id, '.')+1:]
+	for {
+		one, after, isMark := strings.Cut(rest, "-")
+		if !isMark {
+			return "", false
+		}
+		if value, found = strings.CutPrefix(one, letter); found {
+			return value, true
+		}
+		rest = after
+	}
+}
