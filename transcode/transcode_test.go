@@ -35,6 +35,8 @@ func TestFaults(t *testing.T) {
 		"--ffmpeg-options=-bf 2":          "makes B-frames",
 		"--ffmpeg-filter=no_such_filter":  "no_such_filter",
 		"--ffmpeg-options=-preset fats":   "--ffmpeg-options: ",
+		"--ffmpeg-allow=fonts":            "want an absolute path",
+		"--ffmpeg-sandbox=maybe":          "auto, require, off",
 		"--connect-token-file=/no/member": "connect.token_file",
 	} {
 		var said strings.Builder

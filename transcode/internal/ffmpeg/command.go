@@ -1,5 +1,5 @@
 // Package ffmpeg runs the system's ffmpeg, one process for each rendition. It decodes customers' media, so it gets two pipes,
-// limits, and none of our environment.
+// a sandbox, and none of our environment.
 package ffmpeg
 
 import (
@@ -10,6 +10,8 @@ import (
 	"slices"
 	"strconv"
 	"strings"
+
+	"github.com/moqmesh/moqmesh/transcode/internal/sandbox"
 )
 
 const (
@@ -37,7 +39,7 @@ type Program struct {
 	Encoder string   // of H.264
 	Options []string // for the encoder; they override ours
 	Filter  string   // follows the scaler; "" = none
-	Memory  int64    // bytes for each process; 0 = no limit
+	Sandbox sandbox.Policy
 }
 
 // Output is what a process makes: H.264 if it has a size, or else AAC.

@@ -7,7 +7,6 @@ import (
 	"fmt"
 	"io"
 	"os"
-	"os/exec"
 	"slices"
 	"strings"
 	"sync"
@@ -39,8 +38,11 @@ func (p Program) start(ctx context.Context, args []string, header []byte) (_ *Pr
 		}
 	}()
 	var messages tail
-	cmd := exec.CommandContext(ctx, p.Path, args...)
-	cmd.Env, cmd.Stderr, cmd.WaitDelay = environment(os.Environ()), &messages, time.Second
+	cmd, err := p.Sandbox.Command(ctx, environment(os.Environ()), p.Path, args...)
+	if err != nil {
+		return nil, err
+	}
+	cmd.Stderr, cmd.WaitDelay = &messages, time.Second
 	in, err := cmd.StdinPipe()
 	if err != nil {
 		return nil, err
@@ -49,7 +51,7 @@ func (p Program) start(ctx context.Context, args []string, header []byte) (_ *Pr
 	if err != nil {
 		return nil, err
 	}
-	if err := startLimited(cmd, p.Memory); err != nil {
+	if err := cmd.Start(); err != nil {
 		return nil, err
 	}
 	wait := sync.OnceValue(func() error {

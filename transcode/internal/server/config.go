@@ -3,10 +3,9 @@ package server
 import (
 	"cmp"
 	"context"
-	"os/exec"
+	"path/filepath"
 	"runtime"
 	"slices"
-	"strings"
 	"time"
 
 	"github.com/moqmesh/moqmesh/internal/config"
@@ -43,6 +42,9 @@ type FFmpeg struct {
 	Encoder string `key:"encoder" help:"its H.264 encoder, such as h264_nvenc or libopenh264"`
 	Options string `key:"options" help:"further options for the encoder, separated by spaces, such as \"-preset faster\""`
 	Filter  string `key:"filter" help:"filters between the scaler and the encoder, such as \"format=nv12,hwupload\""`
+
+	Sandbox SandboxMode `key:"sandbox" help:"isolation of ffmpeg from files, the network and other processes: as much as works, all or no start, or none"`
+	Allow   []string    `key:"allow" help:"further files and folders that ffmpeg may read in its sandbox, and devices that it may use"`
 }
 
 // Limits bound what broadcasts can make the worker use.
@@ -63,7 +65,7 @@ const (
 func Default() Config {
 	return Config{
 		Ladder: ladder.Default, Cost: standbyCost, Linger: 10 * time.Second,
-		FFmpeg:     FFmpeg{Path: "ffmpeg", Encoder: ffmpeg.DefaultEncoder},
+		FFmpeg:     FFmpeg{Path: "ffmpeg", Encoder: ffmpeg.DefaultEncoder, Sandbox: sandboxAuto},
 		Limits:     Limits{Memory: 1 << 30},
 		SessionLog: httpgate.DefaultSessionLog, Logging: logging.Default,
 	}
@@ -88,6 +90,9 @@ func (c Config) Validate() config.Problems {
 	found.Add("ladder", err)
 	found.AddIf(c.Cost < 1 || c.Cost > maxCost, "cost", "want 1 to %d", maxCost)
 	found.AddIf(c.Linger < time.Second || c.Linger > time.Hour, "linger", "want 1s to 1h")
+	for _, path := range c.FFmpeg.Allow {
+		found.AddIf(!filepath.IsAbs(path), "ffmpeg.allow", "found %q, want an absolute path", path)
+	}
 	found.AddIf(c.Limits.Broadcasts < 0, "limits.broadcasts", "want at least 1, or 0")
 	found.AddIf(c.Limits.Memory != 0 && c.Limits.Memory < 128<<20, "limits.ffmpeg_memory", "want at least 128MiB, or 0")
 	return found
@@ -98,35 +103,9 @@ func (c Config) CheckFiles(ctx context.Context) config.Problems {
 	if len(c.Validate()) > 0 {
 		return nil // the same mistakes would be reported again
 	}
-	return slices.Concat(c.Connect.CheckFiles(), c.API.CheckFiles(), c.SessionLog.CheckFiles(), c.checkFFmpeg(ctx))
-}
-
-func (c Config) program() ffmpeg.Program {
-	f := c.FFmpeg
-	return ffmpeg.Program{Path: f.Path, Encoder: f.Encoder, Options: strings.Fields(f.Options), Filter: f.Filter, Memory: int64(c.Limits.Memory)}
-}
-
-func (c Config) checkFFmpeg(ctx context.Context) (found config.Problems) {
-	ctx, cancel := context.WithTimeout(ctx, time.Minute)
-	defer cancel()
-	_, err := exec.LookPath(c.FFmpeg.Path)
-	if found.AddIf(err != nil, "ffmpeg.path", "%q is not a program on this machine: install ffmpeg, or give its path", c.FFmpeg.Path); err == nil {
-		found.Add(c.tryEncoder(ctx))
+	program, found := c.tryFFmpeg(ctx)
+	if len(found) == 0 {
+		found = program.warnings()
 	}
-	return found
-}
-
-// tryEncoder returns the setting with which encoding fails, if it does.
-func (c Config) tryEncoder(ctx context.Context) (key string, err error) {
-	p := c.program()
-	if err = p.Check(ctx); err == nil {
-		return "", nil
-	}
-	if p.Options = nil; c.FFmpeg.Options != "" && p.Check(ctx) == nil {
-		return "ffmpeg.options", err
-	}
-	if p.Filter = ""; c.FFmpeg.Filter != "" && p.Check(ctx) == nil {
-		return "ffmpeg.filter", err
-	}
-	return "ffmpeg.encoder", err
+	return slices.Concat(c.Connect.CheckFiles(), c.API.CheckFiles(), c.SessionLog.CheckFiles(), found)
 }

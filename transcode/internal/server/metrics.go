@@ -6,6 +6,7 @@ import (
 	"github.com/prometheus/client_golang/prometheus"
 
 	"github.com/moqmesh/moqmesh/internal/build"
+	"github.com/moqmesh/moqmesh/transcode/internal/sandbox"
 )
 
 // MetricPrefix begins the name of each series.
@@ -17,6 +18,7 @@ var Metrics = []struct {
 	read       func(*Server) int64
 }{
 	{"build_info", "Version of the program, in the label version.", func(*Server) int64 { return 1 }},
+	{"sandbox", "1 if ffmpeg runs with the mechanism in the label mechanism, and 0 if not.", nil},
 	{"relays", "Relays that are connected.", func(s *Server) int64 { return int64(s.link.Sessions()) }},
 	{"offers", "Broadcasts that the worker has taken, or stands by for.", func(s *Server) int64 { return s.worker.Offers.Load() }},
 	{"broadcasts", "Broadcasts that it has taken.", func(s *Server) int64 { return s.worker.Jobs.Load() }},
@@ -30,6 +32,10 @@ var Metrics = []struct {
 func (s *Server) collectors() (all []prometheus.Collector) {
 	for _, m := range Metrics {
 		opts, read := prometheus.Opts{Name: MetricPrefix + m.Name, Help: m.Help}, func() float64 { return float64(m.read(s)) }
+		if m.Name == "sandbox" {
+			all = append(all, s.sandboxGauges(opts))
+			continue
+		}
 		if m.Name == "build_info" {
 			opts.ConstLabels = prometheus.Labels{"version": build.Read().Version}
 		}
@@ -40,4 +46,15 @@ func (s *Server) collectors() (all []prometheus.Collector) {
 		}
 	}
 	return all
+}
+
+func (s *Server) sandboxGauges(opts prometheus.Opts) prometheus.Collector {
+	gauges := prometheus.NewGaugeVec(prometheus.GaugeOpts(opts), []string{"mechanism"})
+	for _, m := range sandbox.All {
+		gauge := gauges.WithLabelValues(string(m))
+		if s.sandbox.Has(m) {
+			gauge.Set(1)
+		}
+	}
+	return gauges
 }

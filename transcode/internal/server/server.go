@@ -16,12 +16,14 @@ import (
 	"github.com/moqmesh/moqmesh/internal/service/relaylink"
 	"github.com/moqmesh/moqmesh/token"
 	"github.com/moqmesh/moqmesh/transcode/internal/ladder"
+	"github.com/moqmesh/moqmesh/transcode/internal/sandbox"
 	"github.com/moqmesh/moqmesh/transcode/internal/worker"
 )
 
 // Server is the program.
 type Server struct {
 	cfg      Config
+	sandbox  sandbox.Policy // that ffmpeg runs in
 	patterns token.Patterns
 	rules    atomic.Pointer[apitypes.TranscodeRules] // nil = the control API has not answered
 	link     *relaylink.Link
@@ -34,10 +36,12 @@ type Server struct {
 
 // New reads the files of a valid configuration, tries its encoder, and opens its listener. The caller must call Run.
 func New(ctx context.Context, cfg Config, log *slog.Logger) (_ *Server, err error) {
-	if problems := cfg.checkFFmpeg(ctx); problems != nil {
+	program, problems := cfg.tryFFmpeg(ctx)
+	if problems != nil {
 		return nil, problems
 	}
-	s := &Server{cfg: cfg}
+	program.report(log)
+	s := &Server{cfg: cfg, sandbox: program.Sandbox}
 	s.patterns, _ = token.ParsePatterns(cfg.Broadcasts)
 	steps, _ := ladder.Parse(cfg.Ladder)
 	budget := proc.Budget()
@@ -52,7 +56,7 @@ func New(ctx context.Context, cfg Config, log *slog.Logger) (_ *Server, err erro
 		return nil, err
 	}
 	s.worker = worker.New(worker.Config{
-		Origin: s.link.Origin, Program: cfg.program(), Ladder: steps, Cost: cfg.Cost, Places: cfg.Limits.places(),
+		Origin: s.link.Origin, Program: program.Program, Ladder: steps, Cost: cfg.Cost, Places: cfg.Limits.places(),
 		Linger: cfg.Linger, Select: s.selects, Meter: s.meter, Log: log,
 	})
 	if s.member, err = member.New(ctx, cfg.Member, s.asMember(log)); err != nil {

@@ -1,6 +1,7 @@
 package worker
 
 import (
+	"crypto/rand"
 	"fmt"
 	"os"
 	"path/filepath"
@@ -11,23 +12,28 @@ import (
 	"testing"
 
 	"github.com/moqmesh/moqmesh/internal/test/testtool"
+	"github.com/moqmesh/moqmesh/transcode/internal/sandbox"
 )
 
 // The tests here are not parallel: a script cannot be run while the child of another test holds it open for writing.
 
-// traced puts a script in front of ffmpeg, which notes the id of each process in a link, since it cannot write to files.
-func traced(t *testing.T, c *Config) (newest func() *os.Process) {
-	script := filepath.Join(t.TempDir(), "ffmpeg")
-	must(t, os.WriteFile(script, fmt.Appendf(nil, "#!/bin/sh\nln -sfn $$ \"$0.pid\"\nexec %s \"$@\"\n", c.Program.Path), 0o755))
-	c.Program.Path = script
+// traced marks the command line of a worker's ffmpeg, and returns a function that finds the running process by that mark.
+func traced(t *testing.T, c *Config) (find func() *os.Process) {
+	mark := "comment=" + rand.Text()
+	c.Program.Options = []string{"-metadata", mark}
 	return func() *os.Process {
-		text, err := os.Readlink(script + ".pid")
-		must(t, err)
-		pid, err := strconv.Atoi(text)
-		must(t, err)
-		p, err := os.FindProcess(pid)
-		must(t, err)
-		return p
+		all, _ := filepath.Glob("/proc/[0-9]*/cmdline")
+		for _, file := range all {
+			if line, _ := os.ReadFile(file); strings.Contains(string(line), mark) {
+				pid, err := strconv.Atoi(filepath.Base(filepath.Dir(file)))
+				must(t, err)
+				p, err := os.FindProcess(pid)
+				must(t, err)
+				return p
+			}
+		}
+		t.Fatal("ffmpeg is not running")
+		return nil
 	}
 }
 
@@ -91,6 +97,7 @@ func TestSlowStartOfFFmpegIsNoFailure(t *testing.T) {
 		script := filepath.Join(t.TempDir(), "ffmpeg")
 		must(t, os.WriteFile(script, fmt.Appendf(nil, "#!/bin/sh\nmkdir \"$0.once\" && sleep 11\nexec %s \"$@\"\n", c.Program.Path), 0o755))
 		c.Program.Path = script
+		c.Program.Sandbox = sandbox.Policy{} // the script creates a folder
 	})
 	s.publish("cam", plain)
 	b, _ := s.take("cam")

@@ -27,6 +27,7 @@ import (
 	"github.com/moqmesh/moqmesh/transcode/internal/encode"
 	"github.com/moqmesh/moqmesh/transcode/internal/ffmpeg"
 	"github.com/moqmesh/moqmesh/transcode/internal/ladder"
+	"github.com/moqmesh/moqmesh/transcode/internal/sandbox"
 )
 
 func TestMain(m *testing.M) { goleak.VerifyTestMain(m) }
@@ -57,6 +58,12 @@ func runFFmpeg(t *testing.T, input []byte, args string) []byte {
 	return out
 }
 
+// hostSandbox returns a policy with all the mechanisms that this machine has.
+var hostSandbox = sync.OnceValue(func() sandbox.Policy {
+	missing := func(m sandbox.Mechanism) bool { return sandbox.Probe(context.Background(), m) != nil }
+	return sandbox.Policy{Mechanisms: slices.DeleteFunc(slices.Clone(sandbox.All), missing), Memory: 1 << 30}
+})
+
 // studio is a worker with the real ffmpeg, in one origin with publishers and viewers.
 type studio struct {
 	*Worker
@@ -67,7 +74,7 @@ type studio struct {
 func newStudio(t *testing.T, change func(*Config)) studio {
 	cfg := Config{
 		Origin:  moq.NewOrigin(1, moq.NewCache(0)),
-		Program: ffmpeg.Program{Path: testtool.Find(t, "ffmpeg", "apt install ffmpeg"), Encoder: ffmpeg.DefaultEncoder, Memory: 1 << 30},
+		Program: ffmpeg.Program{Path: testtool.Find(t, "ffmpeg", "apt install ffmpeg"), Encoder: ffmpeg.DefaultEncoder, Sandbox: hostSandbox()},
 		Ladder:  ladder.Ladder{{Lines: 360, Bitrate: 20_000}, {Lines: 54, Bitrate: 20_000}}, Cost: 1, Places: 1, Linger: time.Minute,
 		Select: func(string) (string, bool) { return "", true },
 		Meter:  func(_, _, _ string) func() { return func() {} },
