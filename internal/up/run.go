@@ -74,7 +74,10 @@ func (m *machine) prepare(ctx context.Context) (err error) {
 	if err := m.chooseRole(); err != nil {
 		return err
 	}
-	if m.findFFmpeg(ctx); m.noTranscoder != "" && ctx.Err() == nil {
+	for _, warning := range m.findFFmpeg(ctx) {
+		m.say("Warning: %s", warning)
+	}
+	if m.noTranscoder != "" && ctx.Err() == nil {
 		m.say("Running without a transcoder, so viewers get only the renditions that encoders send. %s", m.noTranscoder)
 	}
 	for part := range m.layers() {
