@@ -53,10 +53,17 @@ type Config struct {
 	APIKeyFile string            `key:"api.key_file" help:"file whose first line is the API's meter key; needs member.id"`
 	Member     memberconf.Config `key:"member"`
 
+	Limits  limitSettings   `key:"limits"`
 	HLS     HLS             `key:"hls"`
 	TLS     TLS             `key:"tls"`
 	ACME    certs.Authority `key:"acme"`
 	Logging logging.Config  `key:"log"`
+}
+
+// limitSettings limit what an account sends, unless the control API has limits for it.
+type limitSettings struct {
+	AccountBroadcasts int         `key:"account_broadcasts" help:"broadcasts that one account may send at once, unless it has its own max_broadcasts; 0 = no limit"`
+	AccountBitrate    config.Rate `key:"account_bitrate" help:"what all broadcasts of one account may send together, such as 100Mbps, unless it has its own max_publish_bps; 0 = no limit"`
 }
 
 // HLS says how broadcasts are cut for HLS servers.
@@ -136,6 +143,7 @@ func (c Config) Validate() (found config.Problems) {
 	found = append(found, c.serverTLS().Validate()...)
 	found.AddIf(c.RTMPS != "" && !c.serverTLS().Enabled(), "rtmps", "needs tls.cert or tls.acme")
 	found.AddIf(c.WHIP == "" && c.RTMPS == "" && c.serverTLS().Enabled(), "tls.cert", "needs whip or rtmps: no other listener shows a certificate")
+	found.AddIf(c.Limits.AccountBroadcasts < 0, "limits.account_broadcasts", "want 0 or more")
 	found.Add("hls.target", hlsindex.CheckTarget(c.HLS.Target))
 	found.Add("hls.part", hlsindex.CheckPart(c.HLS.Part))
 	found.Add("msf_version", media.CheckMSFVersion(c.MSFVersion))

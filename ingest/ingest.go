@@ -23,10 +23,12 @@ import (
 	"github.com/moqmesh/moqmesh/internal/certs"
 	"github.com/moqmesh/moqmesh/internal/config"
 	"github.com/moqmesh/moqmesh/internal/logging"
+	"github.com/moqmesh/moqmesh/internal/proc"
 	"github.com/moqmesh/moqmesh/internal/service/expiry"
 	"github.com/moqmesh/moqmesh/internal/service/httpserve"
 	"github.com/moqmesh/moqmesh/internal/throttle"
 	"github.com/moqmesh/moqmesh/media"
+	"github.com/moqmesh/moqmesh/moq"
 	"github.com/moqmesh/moqmesh/moq/wire"
 )
 
@@ -38,9 +40,9 @@ const (
 	handshakeTimeout = 10 * time.Second
 	// idleTimeout is how long an encoder may send nothing.
 	idleTimeout = 30 * time.Second
-	// maxBroadcasts bounds what one ingest takes.
+	// maxBroadcasts bounds what one ingest takes. It takes fewer if it has little memory.
 	maxBroadcasts = 1000
-	// maxConns bounds the encoders that are connected or connecting: each broadcast may get another one.
+	// maxConns bounds the encoders that are connecting, and the HTTP connections of WHIP.
 	maxConns = 2 * maxBroadcasts
 )
 
@@ -52,9 +54,15 @@ type Server struct {
 	api    *http.Transport // that exchanges stream keys
 	webTLS *tls.Config     // for that, and for the sources that are pulled
 
-	conns    chan struct{}  // holds one for each connection
-	refused  throttle.Lines // by host
-	failures atomic.Uint64  // connections that were refused or lost
+	budget     int64 // bytes of memory
+	room       *room
+	handshakes *handshakes
+	evicting   sync.WaitGroup
+
+	limited    [len(limitNames)]atomic.Uint64 // refusals and evictions, in the order of limitNames
+	limitLines throttle.Lines                 // by account
+	refused    throttle.Lines                 // by host
+	failures   atomic.Uint64                  // connections that were refused or lost
 
 	mu   sync.Mutex            // guards live
 	live map[string]*broadcast // by relay and name
@@ -62,6 +70,11 @@ type Server struct {
 
 // New prepares a server.
 func New(ctx context.Context, cfg Config, log *slog.Logger) (*Server, error) {
+	return newWithin(ctx, cfg, proc.Budget(), log)
+}
+
+// newWithin is New with a memory budget in bytes.
+func newWithin(ctx context.Context, cfg Config, budget int64, log *slog.Logger) (*Server, error) {
 	trust, err := certs.ClientTLS(ctx, certs.ClientConfig{Roots: cfg.TLS.Root, Fingerprints: cfg.TLS.Fingerprint, Insecure: cfg.TLS.Insecure})
 	if err != nil {
 		return nil, fmt.Errorf("TLS: %w", err)
@@ -70,7 +83,11 @@ func New(ctx context.Context, cfg Config, log *slog.Logger) (*Server, error) {
 	if err != nil {
 		return nil, fmt.Errorf("TLS: %w", err)
 	}
-	return &Server{cfg: cfg, log: log, tls: trust, api: newAPI(apiTrust), webTLS: apiTrust.Clone(), live: make(map[string]*broadcast), conns: make(chan struct{}, maxConns), refused: throttle.Lines{Every: time.Minute}}, nil
+	return &Server{
+		cfg: cfg, log: log, tls: trust, api: newAPI(apiTrust), webTLS: apiTrust.Clone(), live: make(map[string]*broadcast),
+		budget: budget, room: newRoom(budget, cfg.Limits), handshakes: newHandshakes(budget),
+		refused: throttle.Lines{Every: time.Minute}, limitLines: throttle.Lines{Every: time.Minute},
+	}, nil
 }
 
 // Run serves until ctx ends.
@@ -105,6 +122,10 @@ func (s *Server) listen(ctx context.Context, g *errgroup.Group) error {
 		return err
 	}
 	store := certificates.Store
+	if s.cfg.API != "" && s.cfg.Limits.AccountBroadcasts == 0 {
+		s.log.Warn("configuration", "warning", "one account can take all slots and memory that the others do not use: set limits.account_broadcasts and limits.account_bitrate")
+	}
+	g.Go(func() error { return s.keepRoom(ctx) })
 	if err := s.listenTCP(ctx, g, "rtmp", s.cfg.RTMP, s.serveRTMP); err != nil {
 		return fmt.Errorf("RTMP: %w", err)
 	}
@@ -170,21 +191,6 @@ func (s *Server) listenTCP(ctx context.Context, g *errgroup.Group, kind, addr st
 	return nil
 }
 
-// serve takes an encoder's connection in the background. It returns false if there are too many.
-func (s *Server) serve(conns *sync.WaitGroup, kind string, from net.Addr, take func() error) bool {
-	select {
-	case s.conns <- struct{}{}:
-	default:
-		s.report(kind, from, errConnLimit)
-		return false
-	}
-	conns.Go(func() {
-		defer func() { <-s.conns }()
-		s.report(kind, from, contain(take))
-	})
-	return true
-}
-
 // contain turns a panic into an error. Several libraries parse what encoders send, and a bug there must end one session only.
 func contain(f func() error) (err error) {
 	defer func() {
@@ -219,6 +225,7 @@ type broadcast struct {
 	ready      chan struct{} // closed when the relay has taken it, or not
 	err        error         // why not; this and what follows is read after ready
 	up         *uplink
+	lease      *lease
 
 	mu      sync.Mutex    // guards what follows, and what w does
 	w       *media.Writer // set before ready
@@ -326,11 +333,9 @@ func (s *Server) find(ctx context.Context, p place, cost uint64, credential, hos
 	}
 	for {
 		b := s.claim(mine)
-		switch b {
-		case nil:
-			return nil, errFull
-		case mine:
-			if b.err = s.publish(ctx, b, p); b.err != nil {
+		if b == mine {
+			b.err = s.publish(ctx, b, p)
+			if b.err != nil {
 				s.forget(b)
 			}
 			close(b.ready)
@@ -351,32 +356,39 @@ func (s *Server) find(ctx context.Context, p place, cost uint64, credential, hos
 	}
 }
 
-// claim returns the broadcast that has the place of b, which is b if that was free; nil: there is no room.
+// claim returns the broadcast that has the place of b, which is b if that was free.
 func (s *Server) claim(b *broadcast) *broadcast {
 	s.mu.Lock()
 	defer s.mu.Unlock()
-	if s.live[b.at] == nil && len(s.live) < maxBroadcasts {
+	if s.live[b.at] == nil {
 		s.live[b.at] = b
 	}
 	return s.live[b.at]
 }
 
-// publish announces a broadcast at the relay, which judges the token.
+// publish announces a broadcast at the relay, which judges the token. The broadcast is admitted as soon as its account is
+// certain: before that for a stream key, which the control API has accepted, and after it for a token.
 func (s *Server) publish(ctx context.Context, b *broadcast, p place) error {
 	first, cancel := context.WithTimeoutCause(ctx, handshakeTimeout, errRelay)
 	defer cancel()
-	b.up = newUplink(s.log.With("broadcast", b.name), s.cfg.Cost+b.cost)
-	if isKey(b.credential) {
-		b.up.refused = func(p place) { s.replaceRevoked(b, p) }
-	}
+	b.up = newUplink(s.log.With("broadcast", b.name), s.cfg.Cost+b.cost, s.room.newCache())
 	var err error
-	if b.w, err = media.NewWriter(b.up.b); err == nil {
+	b.w, err = media.NewWriter(b.up.b)
+	if err == nil && isKey(b.credential) {
+		b.up.refused = func(p place) { s.replaceRevoked(b, p) }
+		err = s.admit(b)
+	}
+	if err == nil {
 		b.w.HLSTarget, b.w.HLSPart, b.w.MSFVersion = s.cfg.HLS.Target, s.cfg.HLS.Part, s.cfg.MSFVersion
 		// Until there is media, a standby stays on the air.
 		b.stalled, b.up.announcement = true, b.up.origin.PublishAt("", b.up.b, b.up.cost+stalledCost)
 		err = b.up.connect(first, p)
 	}
+	if err == nil && !isKey(b.credential) {
+		err = s.admit(b)
+	}
 	if err != nil {
+		b.lease.release()
 		b.up.abort(err)
 		return err
 	}
@@ -433,6 +445,7 @@ func (s *Server) end(b *broadcast) {
 	b.over = true
 	b.mu.Unlock()
 	s.forget(b)
+	defer b.lease.release()
 	_ = b.w.Close() // the broadcast is over, whatever became of its last catalog
 	if err := b.up.close(); err != nil {
 		s.log.Warn("broadcast ended before all was delivered", "broadcast", b.name, "err", err)
@@ -456,9 +469,12 @@ func (s *Server) endAll() {
 		})
 	}
 	ending.Wait()
+	s.evicting.Wait()
 }
 
+// forget frees the name and the slot of a broadcast.
 func (s *Server) forget(b *broadcast) {
+	b.lease.releaseSlot()
 	s.mu.Lock()
 	defer s.mu.Unlock()
 	if s.live[b.at] == b {
@@ -477,7 +493,7 @@ func (e *encoder) with(f func(w *media.Writer) error) error {
 	return f(b.w)
 }
 
-// why returns the reason of a connection that ended with err: it may be the relay's, or the control API's.
+// why returns the reason of a connection that ended with err: it may be the relay's, the control API's, or a limit.
 func (e *encoder) why(err error) error {
 	if cause := e.b.up.b.Err(); cause != nil {
 		return cause
@@ -501,6 +517,12 @@ func (e *encoder) Sample(t *media.Track, s media.Sample) error {
 		if e.meter.add(e.heard, t, s) > longKeyInterval {
 			e.Warn(warnKeys)
 		}
-		return w.Sample(e.heard, t, s)
+		err := w.Sample(e.heard, t, s)
+		if errors.Is(err, moq.ErrEvicted) { // its newest groups alone have passed the ceiling of its cache
+			e.b.lease.overflow(e.heard)
+			return errMemory
+		}
+		e.b.lease.sample(e.heard, len(s.Payload))
+		return err
 	})
 }

@@ -35,7 +35,12 @@ func newServer(t *testing.T) *Server {
 // startRelay runs such a relay until ctx ends, and returns its URL.
 func startRelay(ctx context.Context, t *testing.T) string {
 	t.Helper()
-	args := strings.Fields("--listen 127.0.0.1:0 --listen-tls-generate 127.0.0.1 --auth-public ** --admission=false")
+	return startRelayWith(ctx, t, "--auth-public **")
+}
+
+func startRelayWith(ctx context.Context, t *testing.T, flags string) string {
+	t.Helper()
+	args := strings.Fields("--listen 127.0.0.1:0 --listen-tls-generate 127.0.0.1 --admission=false " + flags)
 	cfg, _, err := conf.Load(args, func(string) (string, bool) { return "", false }, os.ReadFile)
 	if err != nil {
 		t.Fatal(err)
@@ -108,14 +113,14 @@ func TestFaultEndsOneSession(t *testing.T) {
 	defer cancel()
 	connect := func(conns *sync.WaitGroup, name string) net.Conn {
 		ours, theirs := net.Pipe()
-		s.serve(conns, "rtmp", host(1), func() error { return s.takeRTMP(ctx, theirs) })
+		s.serve(ctx, conns, "rtmp", host(1), func(ctx context.Context, admitted func()) error { return s.takeRTMP(ctx, theirs, admitted) })
 		conns.Go(func() { io.Copy(io.Discard, ours) })
 		ours.Write(slices.Concat(handshake, prelude(name), video(0, videoConfig), video(0, videoFrame+idr(1))))
 		return ours
 	}
 	encoder := connect(&good, "good")
 	_, _ = connect(&bad, "bad").Write(chunks(message.TypeSetChunkSize, 0, word(0)))
-	s.serve(&bad, "srt", host(2), func() error { panic("a bug in a parser") })
+	s.serve(ctx, &bad, "srt", host(2), func(context.Context, func()) error { panic("a bug in a parser") })
 	bad.Wait()
 	if _, err := encoder.Write(video(40, videoFrame+idr(1))); err != nil {
 		t.Fatal(err)
@@ -139,7 +144,7 @@ func (fakeSRT) Stats(s *srt.Statistics) { s.Instantaneous.PktRecvBuf += 1000 }
 
 func TestSRTBufferLimit(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
-		if err := watchSRT(t.Context(), fakeSRT{}); !errors.Is(err, errSRTBuffer) {
+		if err := watchSRT(t.Context(), fakeSRT{}, nil); !errors.Is(err, errSRTBuffer) {
 			t.Errorf("%v, want %v", err, errSRTBuffer)
 		}
 	})

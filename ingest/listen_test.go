@@ -24,7 +24,7 @@ import (
 func TestRTMPRefusal(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		ours, theirs := net.Pipe()
-		go func() { _ = new(Server).takeRTMP(t.Context(), theirs) }()
+		go func() { _ = new(Server).takeRTMP(t.Context(), theirs, nil) }()
 		go func() { _, _ = ours.Write(slices.Concat(handshake, prelude("cam"))) }()
 		began := time.Now()
 		got, _ := io.ReadAll(ours)
@@ -38,7 +38,7 @@ func TestRTMPRefusal(t *testing.T) {
 func TestRTMPWrongScheme(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		check := func(server net.Conn, want string) {
-			if err := new(Server).takeRTMP(t.Context(), server); err == nil || !strings.Contains(err.Error(), want) {
+			if err := new(Server).takeRTMP(t.Context(), server, nil); err == nil || !strings.Contains(err.Error(), want) {
 				t.Errorf("%v, want %q", err, want)
 			}
 		}
@@ -66,7 +66,7 @@ func (srtRequest) Reject(srt.RejectionReason) {}
 func TestOddStreamID(t *testing.T) {
 	for _, tc := range [][3]string{{"", "", "set srt_stream_id"}, {"", "sk_1", errNoAPI.Error()}, {strings.Repeat("a", 512), "sk_1", "512 bytes"}} {
 		s := &Server{cfg: Config{SRTStreamID: tc[1]}}
-		if err := s.takeSRT(t.Context(), srtRequest{id: tc[0]}); err == nil || !strings.Contains(err.Error(), tc[2]) {
+		if err := s.takeSRT(t.Context(), srtRequest{id: tc[0]}, nil); err == nil || !strings.Contains(err.Error(), tc[2]) {
 			t.Errorf("%q: %v", tc, err)
 		}
 	}

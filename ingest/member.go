@@ -18,7 +18,7 @@ func (c Config) memberAPI() memberconf.API { return memberconf.API{URL: c.API, K
 func (s *Server) join(ctx context.Context, g *errgroup.Group) error {
 	m, err := member.New(ctx, s.cfg.Member, member.Service{
 		Kind: apitypes.IngestService, API: s.cfg.memberAPI(), Transport: s.api, Log: s.log,
-		Ready: func() error { return s.ready(ctx) }, Describe: s.reportBitrates,
+		Ready: func() error { return s.ready(ctx) }, Describe: s.describe, Obey: s.obey,
 	})
 	if m == nil || err != nil {
 		return err
@@ -30,6 +30,17 @@ func (s *Server) join(ctx context.Context, g *errgroup.Group) error {
 		return nil
 	})
 	return nil
+}
+
+func (s *Server) describe(r *apitypes.ServiceReport) {
+	r.Shortages = s.room.shortages.Recent(time.Now())
+	s.reportBitrates(r)
+}
+
+func (s *Server) obey(orders apitypes.ServiceOrders) {
+	if orders.Sending != nil {
+		s.room.setRules(orders.Sending.Accounts)
+	}
 }
 
 // reportBitrates adds what the encoders send. Relays cannot tell, since they pull only what somebody watches.

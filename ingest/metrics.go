@@ -22,6 +22,11 @@ var (
 	buildInfo     = series("build_info", "Version of the program.", "version")
 	encoderCount  = series("encoders", "Encoders and cameras that publish.")
 	failureCount  = series("failures_total", "Connections that were refused or lost.")
+	limitedCount  = series("limited_total", "Encoders that were refused or closed at a limit.", "limit")
+	slotsUsed     = series("slots", "Broadcasts that hold a slot, including those that wait for their encoder.")
+	slotLimit     = series("slots_limit", "Broadcasts that the ingest takes.")
+	memoryUsed    = series("memory_bytes", "Memory that broadcasts hold.")
+	memoryLimit   = series("memory_limit_bytes", "Memory that broadcasts may hold.")
 	encoderBytes  = encoderSeries("bytes_total", "Bytes of media since it connected.")
 	encoderRate   = encoderSeries("bits_per_second", "Bitrate of its media over the last 10 s.")
 	encoderKeys   = encoderSeries("key_interval_seconds", "Time between its last two key frames; 0 = unknown.")
@@ -45,6 +50,14 @@ func (c collector) Collect(out chan<- prometheus.Metric) {
 	put(buildInfo, gauge, 1, build.Read().Version)
 	put(encoderCount, gauge, float64(len(all)))
 	put(failureCount, counter, float64(c.s.failures.Load()))
+	for i, name := range limitNames {
+		put(limitedCount, counter, float64(c.s.limited[i].Load()), name)
+	}
+	slots, memory := c.s.room.used()
+	put(slotsUsed, gauge, float64(slots))
+	put(slotLimit, gauge, float64(c.s.room.slotLimit))
+	put(memoryUsed, gauge, float64(memory))
+	put(memoryLimit, gauge, float64(c.s.room.memoryLimit))
 	seen := make(map[[4]string]bool) // two stream keys can lead to one name at different origins, and a double fails the scrape
 	for _, e := range all {
 		id := [4]string{strings.ToValidUTF8(e.Root, "?"), strings.ToValidUTF8(e.Broadcast, "?"), strconv.FormatUint(e.Cost, 10), e.Kind}

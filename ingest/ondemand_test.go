@@ -27,7 +27,7 @@ func TestOnDemandAfterWrongPassword(t *testing.T) {
 		if err != nil {
 			t.Fatal(err)
 		}
-		b := s.claim(&broadcast{at: s.cfg.Connect + "/cam", name: "cam", host: "127.0.0.1", ready: make(chan struct{}), up: newUplink(s.log, 0)})
+		b := s.claim(&broadcast{at: s.cfg.Connect + "/cam", name: "cam", host: "127.0.0.1", ready: make(chan struct{}), up: newUplink(s.log, 0, s.room.newCache())})
 		b.up.announcement, b.up.now = b.up.origin.PublishAt("", b.up.b, 0), new(link)
 		if b.up.now.relays, err = client.NewRelays([]string{"moqt://127.0.0.1:1"}, client.Config{Origin: b.up.origin}); err != nil { // never run
 			t.Fatal(err)

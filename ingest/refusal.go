@@ -17,7 +17,6 @@ var (
 	errTaken      = errors.New("another encoder publishes this broadcast")
 	errSending    = errors.New("another encoder with the same token or key is sending: stop it, or add cost=10000000 to stand by")
 	errFull       = errors.New("there are as many broadcasts as this ingest takes")
-	errConnLimit  = errors.New("there are as many connections as this ingest takes")
 	errRelay      = errors.New("the relay does not answer")
 	errKeys       = errors.New("this ingest takes stream keys (sk_…) alone")
 )
@@ -30,7 +29,7 @@ var refusals = []struct {
 	{errOffer, http.StatusBadRequest}, {errCodecs, http.StatusUnprocessableEntity}, {errTrackLimit, http.StatusUnprocessableEntity},
 	{errNoName, http.StatusNotFound}, {errSecretName, http.StatusBadRequest}, {errCost, http.StatusBadRequest},
 	{errTaken, http.StatusConflict}, {errKey, http.StatusUnauthorized}, {errNoAPI, http.StatusUnauthorized},
-	{errKeys, http.StatusUnauthorized}, {errFull, http.StatusServiceUnavailable}, {errConnLimit, http.StatusServiceUnavailable},
+	{errKeys, http.StatusUnauthorized},
 	{errRelay, http.StatusGatewayTimeout}, {errAPI, http.StatusBadGateway}, {errSending, http.StatusConflict},
 }
 
@@ -38,6 +37,9 @@ var refusals = []struct {
 func refusal(err error) (status int, text string) {
 	if forbidden, ok := errors.AsType[forbiddenError](err); ok {
 		return http.StatusForbidden, forbidden.Error()
+	}
+	if limit, ok := errors.AsType[*limitError](err); ok {
+		return limit.status, limit.text
 	}
 	for _, known := range refusals {
 		if errors.Is(err, known.error) {
@@ -58,7 +60,7 @@ func srtReason(err error) srt.RejectionReason {
 	switch status, _ := refusal(err); status {
 	case http.StatusConflict:
 		return srt.REJX_CONFLICT
-	case http.StatusServiceUnavailable:
+	case http.StatusServiceUnavailable, http.StatusTooManyRequests: // SRT has one code for a full server and an exceeded quota
 		return srt.REJX_OVERLOAD
 	case http.StatusBadGateway, http.StatusGatewayTimeout:
 		return srt.REJX_GW

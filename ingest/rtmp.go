@@ -12,6 +12,7 @@ import (
 	"net/url"
 	"strings"
 	"sync"
+	"sync/atomic"
 	"time"
 
 	"github.com/bluenviron/gortmplib"
@@ -44,9 +45,9 @@ func (s *Server) serveRTMP(ctx context.Context, l net.Listener) error {
 			continue
 		}
 		failures = 0
-		if !s.serve(&conns, rtmpKind(conn), conn.RemoteAddr(), func() error { return s.takeRTMP(ctx, conn) }) {
-			conn.Close()
-		}
+		s.serve(ctx, &conns, rtmpKind(conn), conn.RemoteAddr(), func(ctx context.Context, admitted func()) error {
+			return s.takeRTMP(ctx, conn, admitted)
+		})
 	}
 }
 
@@ -66,7 +67,7 @@ func cut(conn net.Conn) {
 }
 
 // takeRTMP serves one encoder.
-func (s *Server) takeRTMP(ctx context.Context, conn net.Conn) error {
+func (s *Server) takeRTMP(ctx context.Context, conn net.Conn, admitted func()) error {
 	defer conn.Close()
 	defer context.AfterFunc(ctx, func() { cut(conn) })()
 	conn.SetDeadline(time.Now().Add(2 * handshakeTimeout))
@@ -81,17 +82,19 @@ func (s *Server) takeRTMP(ctx context.Context, conn net.Conn) error {
 		return errors.Join(errors.New("players get nothing here, only at the relay"), c.RejectAction())
 	}
 	name, token := streamKey(c.URL)
-	e, err := s.open(ctx, name, token, queryCost(c.URL.Query()), conn.RemoteAddr(), func() { cut(conn) })
+	deadline := &idleDeadline{conn: conn}
+	e, err := s.open(ctx, name, token, queryCost(c.URL.Query()), conn.RemoteAddr(), deadline.interrupt)
 	if err != nil {
 		defer linger(conn)
 		return errors.Join(err, c.reject(err))
 	}
+	admitted()
 	defer s.leave(e)
 	if err := c.AcceptAction(); err != nil {
 		return fmt.Errorf("handshake: %w", err)
 	}
 	s.publishes(e, rtmpKind(conn), conn.RemoteAddr())
-	err = c.receive(e, func() { conn.SetDeadline(time.Now().Add(idleTimeout)) })
+	err = c.receive(e, deadline.extend)
 	if errors.Is(err, errFinished) {
 		var closing sync.WaitGroup
 		closing.Go(func() { linger(conn) })
@@ -99,7 +102,37 @@ func (s *Server) takeRTMP(ctx context.Context, conn net.Conn) error {
 		closing.Wait()
 		return nil
 	}
-	return e.why(err)
+	if deadline.interrupted.Load() {
+		err = errReplaced // unless the broadcast has a reason of its own
+	}
+	err = e.why(err)
+	if _, ok := errors.AsType[*limitError](err); ok {
+		defer linger(conn)
+		_ = conn.SetWriteDeadline(time.Now().Add(lingerTime)) // it fails on a connection that is closed
+		return errors.Join(err, c.reject(err))
+	}
+	if errors.Is(err, errReplaced) {
+		cut(conn)
+	}
+	return err
+}
+
+// idleDeadline ends the reading from an encoder that is silent or has to go. The connection stays open for a last message.
+type idleDeadline struct {
+	conn        net.Conn
+	interrupted atomic.Bool
+}
+
+func (d *idleDeadline) extend() {
+	_ = d.conn.SetDeadline(time.Now().Add(idleTimeout)) // it fails on a connection that is closed
+	if d.interrupted.Load() {                           // only now, or the new deadline could undo an interruption
+		d.interrupt()
+	}
+}
+
+func (d *idleDeadline) interrupt() {
+	d.interrupted.Store(true)
+	_ = d.conn.SetReadDeadline(time.Unix(1, 0)) // likewise
 }
 
 // lingerTime is how long an encoder has to close its connection.
@@ -147,6 +180,7 @@ func (c *rtmpConn) receive(to media.Sink, alive func()) error {
 // receiveRTMP delivers the messages of an encoder or server.
 func receiveRTMP(read func() (message.Message, error), l *rtmpchunk.Limiter, to media.Sink, alive func()) error {
 	tracks := newRTMPTracks(to)
+	l.Holding = leaseOf(to).setQueued
 	for {
 		alive()
 		msg, err := read()

@@ -39,14 +39,14 @@ func (s *Server) serveSRT(ctx context.Context, l srt.Listener) error {
 			}
 			return fmt.Errorf("SRT: %w", err)
 		}
-		if !s.serve(&conns, "srt", req.RemoteAddr(), func() error { return s.takeSRT(ctx, req) }) {
-			req.Reject(srt.REJX_OVERLOAD)
-		}
+		s.serve(ctx, &conns, "srt", req.RemoteAddr(), func(ctx context.Context, admitted func()) error {
+			return s.takeSRT(ctx, req, admitted)
+		})
 	}
 }
 
 // takeSRT serves one encoder, which sends an MPEG transport stream.
-func (s *Server) takeSRT(ctx context.Context, req srt.ConnRequest) error {
+func (s *Server) takeSRT(ctx context.Context, req srt.ConnRequest, admitted func()) error {
 	if pass := s.cfg.SRTPassphrase; pass != "" {
 		if !req.IsEncrypted() {
 			req.Reject(srt.REJ_UNSECURE)
@@ -73,6 +73,7 @@ func (s *Server) takeSRT(ctx context.Context, req srt.ConnRequest) error {
 		req.Reject(srtReason(err))
 		return explainStreamID(id, err)
 	}
+	admitted()
 	defer s.leave(e)
 	conn, err := req.Accept()
 	if err != nil {
@@ -94,7 +95,7 @@ func receiveSRT(ctx context.Context, conn srt.Conn, to media.Sink) error {
 	ctx, cancel := context.WithCancelCause(ctx)
 	defer cancel(nil)
 	defer context.AfterFunc(ctx, func() { _ = conn.Close() })()
-	watching.Go(func() { cancel(watchSRT(ctx, conn)) })
+	watching.Go(func() { cancel(watchSRT(ctx, conn, leaseOf(to))) })
 	in := &srtReader{conn: conn, to: to, last: time.Now(), idle: time.AfterFunc(idleTimeout, func() { cancel(errIdle) })}
 	defer in.idle.Stop()
 	var stats srt.Statistics
@@ -128,16 +129,20 @@ func explainStreamID(id string, err error) error {
 // maxSRTBuffer bounds the packets that wait for their time: 4 s of latency at 100 Mbit/s.
 const maxSRTBuffer = 40_000
 
+// srtPacketMemory is about what the library takes for a packet that waits.
+const srtPacketMemory = 2 << 10
+
 var (
 	errIdle      = errors.New("the encoder sends no media")
 	errSRTBuffer = errors.New("the receive buffer is full: lower the encoder's SRT latency")
 )
 
 // watchSRT returns when ctx ends or too much is buffered. The library holds packets as long as their sender says, without a limit.
-func watchSRT(ctx context.Context, conn srt.Conn) error {
+func watchSRT(ctx context.Context, conn srt.Conn, l *lease) error {
 	tick := time.NewTicker(250 * time.Millisecond)
 	defer tick.Stop()
 	for stats := new(srt.Statistics); stats.Instantaneous.PktRecvBuf <= maxSRTBuffer; conn.Stats(stats) {
+		l.setQueued(int(stats.Instantaneous.PktRecvBuf) * srtPacketMemory)
 		select {
 		case <-tick.C:
 		case <-ctx.Done():
@@ -178,6 +183,7 @@ func (r *srtReader) Read(p []byte) (int, error) {
 		}
 		r.begun, r.number = true, number
 		r.rest.Write(packet.Data())
+		leaseOf(r.to).received(r.rest.Len())
 		packet.Decommission()
 	}
 	r.last = time.Now()

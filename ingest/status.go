@@ -85,13 +85,12 @@ func (b *broadcast) status(now time.Time) (encoderStatus, bool) {
 }
 
 // ready returns why the ingest takes no encoders, or nil. It takes them from when its listeners are open until ctx ends.
+// A full ingest is still ready while some account would give way to a new one.
 func (s *Server) ready(ctx context.Context) error {
-	s.mu.Lock()
-	defer s.mu.Unlock()
 	switch {
 	case ctx.Err() != nil:
 		return errors.New("the ingest is stopping")
-	case len(s.live) >= maxBroadcasts:
+	case s.room.closed():
 		return errFull
 	}
 	return nil

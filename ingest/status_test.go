@@ -55,7 +55,7 @@ func TestMetrics(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		log := new(testlog.Log)
 		b := offline(t, log.Logger())
-		s := &Server{log: log.Logger(), live: map[string]*broadcast{"cam": b}}
+		s := &Server{log: log.Logger(), room: newRoom(1<<30, limitSettings{}), live: map[string]*broadcast{"cam": b}}
 		e, _ := b.take(t.Context(), func() {})
 		s.publishes(e, "srt", host(1))
 		in := newRTMPTracks(e)

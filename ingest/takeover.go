@@ -45,6 +45,7 @@ func (b *broadcast) takeIfSilent(now time.Time, disconnect func()) (e *encoder, 
 		b.wait.Stop()
 	}
 	b.w.Restart()
+	b.lease.setQueued(0)
 	b.encoder = &encoder{b: b, close: disconnect, heard: now}
 	b.w.Warn = b.encoder.Warn
 	return b.encoder, time.Time{}

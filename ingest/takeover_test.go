@@ -9,12 +9,13 @@ import (
 	"time"
 
 	"github.com/moqmesh/moqmesh/media"
+	"github.com/moqmesh/moqmesh/moq"
 )
 
 // offline is a broadcast without a relay.
 func offline(t *testing.T, log *slog.Logger) *broadcast {
 	t.Helper()
-	b := &broadcast{name: "cam", up: newUplink(log, 0)}
+	b := &broadcast{name: "cam", up: newUplink(log, 0, moq.NewCache(0))}
 	t.Cleanup(func() { b.up.abort(errFinished) })
 	var err error
 	if b.w, err = media.NewWriter(b.up.b); err != nil {

@@ -45,8 +45,6 @@ func (p place) address(relay string) (string, error) {
 }
 
 const (
-	// cacheSize bounds what a broadcast keeps for viewers who are late, in bytes.
-	cacheSize = 64 << 20
 	// drainTimeout is how long a broadcast that ends waits for what is still on its way.
 	drainTimeout = time.Minute
 	// overlapTimeout is how long sessions with an old token wait for the slower relays to take the new one.
@@ -80,8 +78,8 @@ type link struct {
 	relays   *client.Relays
 }
 
-func newUplink(log *slog.Logger, cost uint64) *uplink {
-	u := &uplink{log: log, cost: cost, origin: moq.NewOrigin(session.RandomID(), moq.NewCache(cacheSize))}
+func newUplink(log *slog.Logger, cost uint64, cache *moq.Cache) *uplink {
+	u := &uplink{log: log, cost: cost, origin: moq.NewOrigin(session.RandomID(), cache)}
 	u.b = moq.NewBroadcast(u.origin.Cache(), nil)
 	u.ctx, u.stop = context.WithCancelCause(context.Background())
 	return u
@@ -197,7 +195,7 @@ func (u *uplink) close() error {
 	return l.relays.Shutdown(ctx)
 }
 
-// abort ends a broadcast that nobody has seen.
+// abort ends the sessions without waiting for viewers.
 func (u *uplink) abort(err error) {
 	u.stop(err)
 	u.work.Wait()

@@ -364,6 +364,7 @@ func (c *call) read(t *webrtc.TrackRemote, track *rtpTrack) error {
 		if err != nil {
 			return err
 		}
+		leaseOf(c.to).received(len(p.Payload))
 		if err := q.put(time.Now(), p, take); err != nil {
 			return err
 		}

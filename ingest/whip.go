@@ -14,7 +14,6 @@ import (
 	"sync"
 	"time"
 
-	"golang.org/x/net/netutil"
 	"golang.org/x/sync/errgroup"
 
 	"github.com/moqmesh/moqmesh/internal/certs"
@@ -72,7 +71,8 @@ func (s *Server) serveWHIP(ctx context.Context, l net.Listener, udp net.PacketCo
 	defer cancel()
 	h.ctx = ctx
 	server := httpserve.Server{Handler: h, TLS: store, ReadTimeout: 2 * handshakeTimeout, WriteTimeout: 2 * handshakeTimeout}
-	return server.Serve(ctx, netutil.LimitListener(l, maxConns), s.log)
+	clients := httpserve.NewClients(httpserve.ConnectionsWithin(s.budget/2, maxConns), s.counter(errConnLimit), s.log)
+	return server.Serve(ctx, clients.Limit(l), s.log)
 }
 
 func (h *whip) ServeHTTP(w http.ResponseWriter, r *http.Request) {
@@ -161,13 +161,15 @@ func (h *whip) post(w http.ResponseWriter, r *http.Request, name string) {
 	from, _ := net.ResolveTCPAddr("tcp", r.RemoteAddr)
 	secret := rand.Text()
 	refused, answered := make(chan error, 1), make(chan *call, 1)
-	if !h.s.serve(h.conns, "whip", from, func() error {
-		err := h.take(string(offer), name, token, cost, from, secret, answered)
+	h.s.serve(h.ctx, h.conns, "whip", from, func(ctx context.Context, admitted func()) error {
+		err := h.take(ctx, string(offer), name, token, cost, from, secret, func(c *call, account string) {
+			admitted()
+			httpserve.Claim(r, account)
+			answered <- c
+		})
 		refused <- err
 		return err
-	}) {
-		refused <- errConnLimit
-	}
+	})
 	select {
 	case c := <-answered:
 		w.Header().Set("Content-Type", "application/sdp")
@@ -177,7 +179,7 @@ func (h *whip) post(w http.ResponseWriter, r *http.Request, name string) {
 		io.WriteString(w, c.answer)
 	case err := <-refused:
 		status, text := refusal(err)
-		if status == http.StatusServiceUnavailable {
+		if status == http.StatusServiceUnavailable || status == http.StatusTooManyRequests {
 			w.Header().Set("Retry-After", "10")
 		}
 		http.Error(w, text, status)
@@ -199,9 +201,9 @@ func sessionLocation(r *http.Request, secret string) string {
 	return "." + strings.Repeat("/..", max(strings.Count(path, "/")-1, 0)) + session
 }
 
-// take serves one encoder, from its offer to its end.
-func (h *whip) take(offer, name, token string, cost uint64, from net.Addr, secret string, answered chan<- *call) error {
-	ctx, disconnect := context.WithCancelCause(h.ctx)
+// take serves one encoder, from its offer to its end. It calls answer if the encoder is admitted.
+func (h *whip) take(ctx context.Context, offer, name, token string, cost uint64, from net.Addr, secret string, answer func(c *call, account string)) error {
+	ctx, disconnect := context.WithCancelCause(ctx)
 	defer disconnect(nil)
 	quick, cancel := context.WithTimeoutCause(ctx, answerTimeout, errRelay)
 	defer cancel()
@@ -219,7 +221,7 @@ func (h *whip) take(offer, name, token string, cost uint64, from net.Addr, secre
 	h.mu.Unlock()
 	err = c.run(ctx, e, func() {
 		h.s.publishes(e, "whip", from)
-		answered <- c
+		answer(c, e.b.account())
 	})
 	h.mu.Lock()
 	delete(h.open, secret)

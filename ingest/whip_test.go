@@ -7,12 +7,10 @@ import (
 	"strings"
 	"sync"
 	"testing"
-	"time"
 
 	"github.com/pion/webrtc/v4"
 
 	"github.com/moqmesh/moqmesh/internal/test/testlog"
-	"github.com/moqmesh/moqmesh/internal/throttle"
 )
 
 // newWHIP is the HTTP side of an ingest that has no relay.
@@ -22,7 +20,10 @@ func newWHIP(t *testing.T, public ...string) *whip {
 	if err != nil {
 		t.Fatal(err)
 	}
-	s := &Server{cfg: Config{Connect: "https://relay.invalid/"}, log: new(testlog.Log).Logger(), conns: make(chan struct{}, 10), refused: throttle.Lines{Every: time.Minute}, live: make(map[string]*broadcast)}
+	s, err := New(t.Context(), Config{Connect: "https://relay.invalid/"}, new(testlog.Log).Logger())
+	if err != nil {
+		t.Fatal(err)
+	}
 	h := &whip{s: s, ctx: t.Context(), calls: newCalls(udp, public), conns: new(sync.WaitGroup), open: make(map[string]*call)}
 	t.Cleanup(func() {
 		h.conns.Wait()

@@ -43,6 +43,8 @@ type Limiter struct {
 	r          *bufio.Reader
 	Publishing bool // the encoder has been accepted
 	NoMedia    bool // the peer only receives, so MaxCommand holds for all its messages
+	// Holding is called when a message begins, with about the bytes that are then held for the connection; nil = nobody is told.
+	Holding func(bytes int)
 
 	chunk      bytes.Buffer // checked, and not read yet
 	total      int64
@@ -112,6 +114,9 @@ func (l *Limiter) next() error {
 		s.left = s.size
 		if l.incomplete += s.size; l.incomplete > maxIncomplete {
 			return fmt.Errorf("more than %d bytes of incomplete messages", maxIncomplete)
+		}
+		if l.Holding != nil {
+			l.Holding(l.incomplete + l.chunk.Cap())
 		}
 	}
 	body, err := l.fill(min(s.left, l.chunkSize))

@@ -46,6 +46,9 @@ func NewClients(limit int, evicted *atomic.Uint64, log *slog.Logger) *Clients {
 	return &Clients{log: log, warnings: throttle.Lines{Every: time.Minute}, evicted: evicted, pool: share.New[*client](int64(limit))}
 }
 
+// Limit returns a listener whose connections count against the limit.
+func (all *Clients) Limit(l net.Listener) net.Listener { return sharedListener{l, all} }
+
 type sharedListener struct {
 	net.Listener
 	clients *Clients

@@ -48,7 +48,7 @@ func Listen(ctx context.Context, log *slog.Logger, ports ...Port) (Group, error)
 		p.socket = l.(*net.TCPListener)
 		switch {
 		case p.Clients != nil:
-			l = sharedListener{l, p.Clients}
+			l = p.Clients.Limit(l)
 		case p.Connections > 0:
 			l = netutil.LimitListener(l, p.Connections)
 		}
