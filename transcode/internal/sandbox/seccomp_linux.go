@@ -96,8 +96,11 @@ func (l launch) restrictSyscalls() error {
 	if err != nil {
 		return fmt.Errorf("seccomp: %w", err)
 	}
+	if err := setNoNewPrivileges(); err != nil { // only once, since one of the filters denies it
+		return err
+	}
 	for _, policy := range l.seccompPolicies(native) {
-		if err := seccomp.LoadFilter(seccomp.Filter{NoNewPrivs: true, Policy: policy}); err != nil {
+		if err := seccomp.LoadFilter(seccomp.Filter{Policy: policy}); err != nil {
 			return err
 		}
 	}
