@@ -8,6 +8,7 @@ import (
 	"github.com/moqmesh/moqmesh/control/internal/access"
 	"github.com/moqmesh/moqmesh/control/internal/agentdocs"
 	"github.com/moqmesh/moqmesh/control/internal/limits"
+	"github.com/moqmesh/moqmesh/control/internal/params"
 	"github.com/moqmesh/moqmesh/control/internal/store"
 	"github.com/moqmesh/moqmesh/internal/controlapi/apitypes"
 )
@@ -17,6 +18,8 @@ type accountAPI struct {
 	store  *store.Store
 	docs   *agentdocs.Cache
 	limits *limits.Limiter
+
+	mayTranscode bool // new accounts need no permission for it
 }
 
 // pageSize is the most entries a list returns; "after" continues behind the last one.
@@ -29,38 +32,15 @@ func showAccount(a store.Account) Account {
 	return Account{
 		Scope: a.Scope, Name: a.Name, Created: a.Created, Suspended: a.Suspended, MaxStreams: a.Streams, MaxViewers: a.Viewers, MaxMonthBytes: a.MonthBytes, OneViewer: a.OneViewer,
 		OverLimit: a.OverLimit, MaxRecordingBytes: a.Retention.Bytes, MaxRecordingAgeS: a.Retention.AgeSeconds, MaxTranscoded: a.Transcoded,
+		MaxBroadcasts: a.Sending.Broadcasts, MaxPublishBPS: a.Sending.BPS,
 	}
 }
 
 type newAccount struct {
 	Body *struct { // the whole body is optional
-		Name          string         `json:"name,omitempty" maxLength:"200" doc:"a name for people"`
-		OneViewer     bool           `json:"one_viewer_per_seat,omitempty" doc:"in all its streams: of sessions that watch from one seat, only the newest stays"`
-		MaxStreams    limit[seats]   `json:"max_streams,omitempty" doc:"how many streams it may have; null = no limit"`
-		MaxViewers    limit[seats]   `json:"max_viewers,omitempty" doc:"how many viewers all its streams may have at once; null = no limit"`
-		MaxMonthBytes limit[traffic] `json:"max_month_bytes,omitempty" doc:"how much relays may send to its viewers in a calendar month (UTC), in bytes; null = no limit"`
-		MaxTranscoded limit[seats]   `json:"max_transcoded_streams,omitempty" doc:"how many of its streams may have transcode; the newest beyond that lose it; null = no limit"`
-		OverLimit     string         `json:"over_limit,omitempty" enum:"refuse,warn,cut_off" doc:"at a limit on viewers or traffic: refuse new viewers (the default), only warn, or also cut off its viewers once the traffic is used up"`
-
-		MaxRecordingBytes limit[recordingBytes] `json:"max_recording_bytes,omitempty" doc:"how much each archive keeps of its recordings, in bytes; null = as the archive is set"`
-		MaxRecordingAgeS  limit[recordingAge]   `json:"max_recording_age_s,omitempty" doc:"how many seconds archives keep its recordings; null = as the archive is set"`
-	}
-}
-
-// setLimits sets the limits that were sent.
-func setLimits(v *store.Limits, streams, viewers, transcoded limit[seats], bytes limit[traffic], overLimit string) {
-	v.OverLimit = cmp.Or(overLimit, v.OverLimit)
-	if streams.sent {
-		v.Streams = streams.value
-	}
-	if viewers.sent {
-		v.Viewers = viewers.value
-	}
-	if transcoded.sent {
-		v.Transcoded = transcoded.value
-	}
-	if bytes.sent {
-		v.MonthBytes = bytes.value
+		Name      string `json:"name,omitempty" maxLength:"200" doc:"a name for people"`
+		OneViewer bool   `json:"one_viewer_per_seat,omitempty" doc:"in all its streams: of sessions that watch from one seat, only the newest stays"`
+		params.AccountLimits
 	}
 }
 
@@ -73,10 +53,12 @@ type madeAccount struct {
 
 func (s accountAPI) addAccount(ctx context.Context, in *newAccount) (*madeAccount, error) {
 	a := store.Account{Scope: access.NewID("tn_"), Created: now()}
+	if !s.mayTranscode {
+		a.Transcoded = new(int64(0))
+	}
 	if in.Body != nil {
 		a.Name, a.OneViewer = in.Body.Name, in.Body.OneViewer
-		setLimits(&a.Limits, in.Body.MaxStreams, in.Body.MaxViewers, in.Body.MaxTranscoded, in.Body.MaxMonthBytes, in.Body.OverLimit)
-		setRetention(&a.Retention, in.Body.MaxRecordingBytes, in.Body.MaxRecordingAgeS)
+		in.Body.ApplyTo(&a)
 	}
 	if err := checkName("name", a.Name); err != nil {
 		return nil, err
@@ -143,17 +125,10 @@ func (s accountAPI) oneAccount(ctx context.Context, in *accountPath) (*usedAccou
 type accountChange struct {
 	Scope string `path:"scope" maxLength:"200"`
 	Body  struct {
-		Name          *string        `json:"name,omitempty" maxLength:"200" doc:"a name for people"`
-		OneViewer     *bool          `json:"one_viewer_per_seat,omitempty" doc:"in all its streams: of sessions that watch from one seat, only the newest stays"`
-		Suspended     *bool          `json:"suspended,omitempty" doc:"true: relays refuse its viewers and publishers until this is false again"`
-		MaxStreams    limit[seats]   `json:"max_streams,omitempty" doc:"how many streams it may have; null = no limit"`
-		MaxViewers    limit[seats]   `json:"max_viewers,omitempty" doc:"how many viewers all its streams may have at once; null = no limit"`
-		MaxMonthBytes limit[traffic] `json:"max_month_bytes,omitempty" doc:"how much relays may send to its viewers in a calendar month (UTC), in bytes; null = no limit"`
-		MaxTranscoded limit[seats]   `json:"max_transcoded_streams,omitempty" doc:"how many of its streams may have transcode; the newest beyond that lose it; null = no limit"`
-		OverLimit     string         `json:"over_limit,omitempty" enum:"refuse,warn,cut_off" doc:"at a limit on viewers or traffic: refuse new viewers (the default), only warn, or also cut off its viewers once the traffic is used up"`
-
-		MaxRecordingBytes limit[recordingBytes] `json:"max_recording_bytes,omitempty" doc:"how much each archive keeps of its recordings, in bytes; null = as the archive is set"`
-		MaxRecordingAgeS  limit[recordingAge]   `json:"max_recording_age_s,omitempty" doc:"how many seconds archives keep its recordings; null = as the archive is set"`
+		Name      *string `json:"name,omitempty" maxLength:"200" doc:"a name for people"`
+		OneViewer *bool   `json:"one_viewer_per_seat,omitempty" doc:"in all its streams: of sessions that watch from one seat, only the newest stays"`
+		Suspended *bool   `json:"suspended,omitempty" doc:"true: relays refuse its viewers and publishers until this is false again"`
+		params.AccountLimits
 	}
 }
 
@@ -181,8 +156,7 @@ func (s accountAPI) changeAccount(ctx context.Context, in *accountChange) (*chan
 				a.Suspended = &at
 			}
 		}
-		setLimits(&a.Limits, in.Body.MaxStreams, in.Body.MaxViewers, in.Body.MaxTranscoded, in.Body.MaxMonthBytes, in.Body.OverLimit)
-		setRetention(&a.Retention, in.Body.MaxRecordingBytes, in.Body.MaxRecordingAgeS)
+		in.Body.ApplyTo(a)
 	})
 	if err != nil {
 		return nil, err

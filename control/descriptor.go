@@ -53,7 +53,11 @@ type seated struct {
 
 // viewerTokenID returns a new id for a token of a seat. end is its final end, or zero.
 func viewerTokenID(known *agentdocs.Snapshot, stream, subject string, end time.Time) string {
-	id := tokenid.New(stream, tokenid.WithEnd(access.NewID(""), end))
+	random := tokenid.WithEnd(access.NewID(""), end)
+	if known.StreamsWithoutHLS()[stream] {
+		random = tokenid.WithoutHLS(random)
+	}
+	id := tokenid.New(stream, random)
 	if known.OneViewer(stream) {
 		return tokenid.ForOneViewer(id, stream, subject)
 	}

@@ -69,8 +69,8 @@ func (s *Server) wire(proxies forwarded.Proxies, guard webhook.Guard) {
 		services: registry, enforcers: enforcers, warn: s.warn,
 	}
 
-	s.accounts = accountAPI{s.store, s.docs, s.limits}
-	s.streams = streamAPI{s.store, s.docs, s.limits, enforcers, addresses}
+	s.accounts = accountAPI{s.store, s.docs, s.limits, s.cfg.Account.Transcoding}
+	s.streams = streamAPI{s.store, s.docs, s.limits, enforcers, addresses, s.cfg.HLSWithSeats, s.warn}
 	s.recordings = recordingAPI{s.store, s.docs, enforcers, addresses, s.limits}
 	s.joins = joinAPI{s.store.Members(), s.docs, s.tracker, enforcers, s.cfg.PublicURL, s.log}
 	s.hooks = webhookAPI{s.store, guard}

@@ -12,27 +12,6 @@ import (
 	"github.com/moqmesh/moqmesh/internal/controlapi/apitypes"
 )
 
-// recordingBytes and recordingAge bound an account's retention. Zero would read as "no limit" at an archive.
-type (
-	recordingBytes struct{}
-	recordingAge   struct{}
-)
-
-func (recordingBytes) bounds() (int64, int64) { return 1, 1 << 53 }
-func (recordingAge) bounds() (int64, int64) {
-	return apitypes.MinRecordingAge, apitypes.MaxRecordingAge
-}
-
-// setRetention sets the limits that were sent.
-func setRetention(v *store.Retention, bytes limit[recordingBytes], age limit[recordingAge]) {
-	if bytes.sent {
-		v.Bytes = bytes.value
-	}
-	if age.sent {
-		v.AgeSeconds = age.value
-	}
-}
-
 // recordingAPI has the handlers for recordings and archives.
 type recordingAPI struct {
 	store     *store.Store

@@ -75,6 +75,10 @@ func (s *serviceAPI) report(_ context.Context, in *serviceReport) (*serviceOrder
 	switch in.Body.Kind {
 	case apitypes.TranscodeService:
 		orders.Transcode = s.transcodeRules(in.Body.RulesRev)
+	case apitypes.IngestService:
+		if known := s.docs.Snapshot(); known != nil {
+			orders.Sending = &apitypes.SendingRules{Accounts: known.Sending}
+		}
 	case apitypes.HLSService:
 		orders.Public = s.publicRules(*cmp.Or(in.Body.RulesRev, new(uint64)))
 	}
@@ -89,7 +93,7 @@ func (s *serviceAPI) publicRules(has uint64) *apitypes.PublicRules {
 	}
 	rules := &apitypes.PublicRules{Rev: known.Revisions.Routes, Full: s.limits.Full()}
 	if has != rules.Rev {
-		rules.Streams = known.PublicStreams()
+		rules.Streams, rules.NoHLS = known.PublicStreams(), known.StreamsWithoutHLS()
 	}
 	return rules
 }

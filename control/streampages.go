@@ -102,7 +102,7 @@ func (d *streamDesk) AddStream(ctx context.Context, v accountuse.NewStream) (mad
 		}
 		in := &newStream{Scope: v.Scope}
 		in.Body.Namespace, in.Body.Public, in.Body.Record, in.Body.Rewind, in.Body.WithKey = v.Namespace, v.Public, v.Record, v.Rewind, true
-		in.Body.Transcode, in.Body.Region = v.Transcode, v.Region
+		in.Body.Transcode, in.Body.Region, in.Body.HLSAccess = v.Transcode, v.Region, apitypes.HLSUnlessLimited
 		out, err := d.streams.addStream(ctx, in)
 		if err == nil {
 			made = out.Body

@@ -3,23 +3,16 @@ package control
 import (
 	"cmp"
 	"context"
-	"encoding/json"
-	"errors"
 	"net/http"
-	"strings"
 	"time"
-
-	"github.com/danielgtaylor/huma/v2"
 
 	"github.com/moqmesh/moqmesh/control/internal/access"
 	"github.com/moqmesh/moqmesh/control/internal/agentdocs"
 	"github.com/moqmesh/moqmesh/control/internal/limits"
+	"github.com/moqmesh/moqmesh/control/internal/params"
 	"github.com/moqmesh/moqmesh/control/internal/services"
 	"github.com/moqmesh/moqmesh/control/internal/store"
 	"github.com/moqmesh/moqmesh/internal/controlapi/apitypes"
-	"github.com/moqmesh/moqmesh/internal/replay"
-	"github.com/moqmesh/moqmesh/internal/transcoded"
-	"github.com/moqmesh/moqmesh/token"
 )
 
 // streamAPI has the handlers for streams and their keys.
@@ -29,6 +22,9 @@ type streamAPI struct {
 	limits    *limits.Limiter
 	enforcers *agentdocs.Enforcers
 	addresses addressBook
+
+	hlsWithSeats bool // new streams get HLS whatever their limits
+	warn         warnFunc
 }
 
 // Stream is a stream as its account sees it.
@@ -43,6 +39,10 @@ func (s streamAPI) showStreamWith(ctx context.Context, v store.Stream, d service
 	out.Record, out.Rewind, out.Transcode = v.Record, v.Rewind, v.Transcode
 	out.Region, out.RegionIgnored = v.Region, s.addresses.tracker.Fleet().IgnoresRegion(v.Region)
 	s.addresses.fill(&out, v, d)
+	s.showHLSAccess(&out, v)
+	if v.Record && !recordable(v.Namespace) {
+		out.Warning = "archives cannot record this name: create the stream under another"
+	}
 	if callerOf(ctx).scope == "" {
 		out.Scope = v.Scope
 	}
@@ -51,6 +51,23 @@ func (s streamAPI) showStreamWith(ctx context.Context, v store.Stream, d service
 		out.TurnS = new(int64(*v.Turn / time.Second))
 	}
 	return out
+}
+
+// hlsWarning is for the owner of a stream whose seats are limited, and for which nobody has chosen hls_access.
+const hlsWarning = "any number of HLS players can share one of its seats: set hls_access to unless_limited, or to always if that is intended"
+
+// showHLSAccess takes the HLS address out of a stream that gets no HLS, and warns if HLS bypasses its seats.
+func (s streamAPI) showHLSAccess(out *Stream, v store.Stream) {
+	known := s.docs.Snapshot()
+	oneViewer := known != nil && known.OneViewerAccounts[v.Scope]
+	out.HLSAccess = v.HLSAccess
+	switch {
+	case v.RefusesHLS(oneViewer):
+		out.HLS = ""
+	case out.HLS != "" && v.HLSAccess == "" && v.LimitsSeats(oneViewer):
+		out.Warning = hlsWarning
+		s.warn(time.Now(), "HLS of "+v.Scope, "", "HLS bypasses the seats of a stream", "scope", v.Scope, "stream", v.ID, "cure", "set its hls_access")
+	}
 }
 
 // exposed tells an operator whether the tokens of another stream open this one somewhere.
@@ -67,9 +84,6 @@ func ownStream(ctx context.Context, from *store.Store, id string) (store.Stream,
 	return v, err
 }
 
-// maxTurn is the longest turn, in seconds.
-const maxTurn = 30 * 24 * 3600
-
 func turn(seconds *int64) *time.Duration {
 	if seconds == nil {
 		return nil
@@ -81,17 +95,18 @@ func turn(seconds *int64) *time.Duration {
 type newStream struct {
 	Scope string `query:"scope" maxLength:"200" doc:"account that the stream is for, for operators"`
 	Body  struct {
-		Namespace string       `json:"namespace" minLength:"1" maxLength:"1024" doc:"path of the broadcast below the account's scope, such as demo/cam"`
-		Seats     limit[seats] `json:"seats,omitempty" doc:"how many may watch at once; null = no limit"`
-		TurnS     limit[turns] `json:"turn_s,omitempty" doc:"seconds that one viewer may stay; null = no limit"`
-		Public    bool         `json:"public,omitempty" doc:"anybody may watch"`
-		Protected bool         `json:"protected,omitempty" doc:"relays pull it over two routes, at twice the traffic between them"`
-		OneViewer bool         `json:"one_viewer_per_seat,omitempty" doc:"of sessions that watch from one seat, only the newest stays"`
-		Record    bool         `json:"record,omitempty" doc:"archives record it"`
-		Rewind    bool         `json:"rewind,omitempty" doc:"the tokens of its viewers also cover its recordings"`
-		Transcode bool         `json:"transcode,omitempty" doc:"transcoders make smaller renditions of it, and AAC from Opus"`
-		Region    string       `json:"region,omitempty" maxLength:"63" doc:"id of the region whose origin its publishers use; empty = home"`
-		WithKey   bool         `json:"with_key,omitempty" doc:"also create a stream key, and return it with addresses that are ready to use"`
+		Namespace string                     `json:"namespace" minLength:"1" maxLength:"1024" doc:"path of the broadcast below the account's scope, such as demo/cam"`
+		Seats     params.Limit[params.Count] `json:"seats,omitempty" doc:"how many may watch at once; null = no limit"`
+		TurnS     params.Limit[params.Turn]  `json:"turn_s,omitempty" doc:"seconds that one viewer may stay; null = no limit"`
+		Public    bool                       `json:"public,omitempty" doc:"anybody may watch"`
+		Protected bool                       `json:"protected,omitempty" doc:"relays pull it over two routes, at twice the traffic between them"`
+		OneViewer bool                       `json:"one_viewer_per_seat,omitempty" doc:"of sessions that watch from one seat, only the newest stays"`
+		Record    bool                       `json:"record,omitempty" doc:"archives record it"`
+		Rewind    bool                       `json:"rewind,omitempty" doc:"the tokens of its viewers also cover its recordings"`
+		Transcode bool                       `json:"transcode,omitempty" doc:"transcoders make smaller renditions of it, and AAC from Opus"`
+		Region    string                     `json:"region,omitempty" maxLength:"63" doc:"id of the region whose origin its publishers use; empty = home"`
+		HLSAccess string                     `json:"hls_access,omitempty" enum:"always,unless_limited,never" doc:"when its viewers get HLS, where any number can share a seat; unless_limited = not with seats or one_viewer_per_seat; default: as the API is set"`
+		WithKey   bool                       `json:"with_key,omitempty" doc:"also create a stream key, and return it with addresses that are ready to use"`
 	}
 }
 
@@ -110,8 +125,14 @@ func (s streamAPI) addStream(ctx context.Context, in *newStream) (*oneStream, er
 	}
 	v := store.Stream{
 		ID: access.NewID("st_"), Scope: scope, Namespace: in.Body.Namespace,
-		Seats: in.Body.Seats.value, Turn: turn(in.Body.TurnS.value), Public: in.Body.Public, Protected: in.Body.Protected, OneViewer: in.Body.OneViewer, Created: now(),
-		Record: in.Body.Record, Rewind: in.Body.Rewind, Transcode: in.Body.Transcode, Region: in.Body.Region,
+		Seats: in.Body.Seats.Value, Turn: turn(in.Body.TurnS.Value), Public: in.Body.Public, Protected: in.Body.Protected, OneViewer: in.Body.OneViewer, Created: now(),
+		Record: in.Body.Record, Rewind: in.Body.Rewind, Transcode: in.Body.Transcode, Region: in.Body.Region, HLSAccess: in.Body.HLSAccess,
+	}
+	if v.HLSAccess == "" && !s.hlsWithSeats {
+		v.HLSAccess = apitypes.HLSUnlessLimited
+	}
+	if err := checkServable(v.Namespace, v.Record, v.Transcode); err != nil {
+		return nil, err
 	}
 	about(ctx, "accounts", scope, "streams", v.ID)
 	out := s.showStream(ctx, v)
@@ -134,25 +155,6 @@ func (s streamAPI) checkRegion(id string) error {
 		return problem(http.StatusBadRequest, err.Error())
 	}
 	return nil
-}
-
-// checkNamespace accepts paths that a token can grant.
-func checkNamespace(path string) error {
-	if _, err := token.Below(path); err != nil || path != token.Clean(path) {
-		return problem(http.StatusBadRequest, "namespace is not a path such as demo/cam, without *")
-	}
-	for part := range strings.SplitSeq(path, "/") {
-		if part == "." || part == ".." { // URLs resolve them (RFC 3986, 5.2.4)
-			return problem(http.StatusBadRequest, "namespace has . or .. between its slashes")
-		}
-	}
-	if replay.Within(path) {
-		return problem(http.StatusBadRequest, "namespace has the segment .rewind, which is reserved for recordings")
-	}
-	if transcoded.Within(path) {
-		return problem(http.StatusBadRequest, "namespace has the segment "+transcoded.Segment+", which is reserved for transcoders")
-	}
-	return checkName("namespace", path)
 }
 
 type streamList struct {
@@ -187,15 +189,16 @@ type streamPath struct {
 type streamChange struct {
 	ID   string `path:"id" maxLength:"200"`
 	Body struct {
-		Seats     limit[seats] `json:"seats,omitempty" doc:"how many may watch at once; null = no limit"`
-		TurnS     limit[turns] `json:"turn_s,omitempty" doc:"seconds that one viewer may stay, for new seats; null = no limit"`
-		Public    *bool        `json:"public,omitempty" doc:"anybody may watch"`
-		Protected *bool        `json:"protected,omitempty" doc:"relays pull it over two routes, at twice the traffic between them"`
-		OneViewer *bool        `json:"one_viewer_per_seat,omitempty" doc:"of sessions that watch from one seat, only the newest stays"`
-		Record    *bool        `json:"record,omitempty" doc:"archives record it"`
-		Rewind    *bool        `json:"rewind,omitempty" doc:"the tokens of its viewers also cover its recordings"`
-		Transcode *bool        `json:"transcode,omitempty" doc:"transcoders make smaller renditions of it, and AAC from Opus"`
-		Region    *string      `json:"region,omitempty" maxLength:"63" doc:"id of the region whose origin its publishers use; empty = home"`
+		Seats     params.Limit[params.Count] `json:"seats,omitempty" doc:"how many may watch at once; null = no limit"`
+		TurnS     params.Limit[params.Turn]  `json:"turn_s,omitempty" doc:"seconds that one viewer may stay, for new seats; null = no limit"`
+		Public    *bool                      `json:"public,omitempty" doc:"anybody may watch"`
+		Protected *bool                      `json:"protected,omitempty" doc:"relays pull it over two routes, at twice the traffic between them"`
+		OneViewer *bool                      `json:"one_viewer_per_seat,omitempty" doc:"of sessions that watch from one seat, only the newest stays"`
+		Record    *bool                      `json:"record,omitempty" doc:"archives record it"`
+		Rewind    *bool                      `json:"rewind,omitempty" doc:"the tokens of its viewers also cover its recordings"`
+		Transcode *bool                      `json:"transcode,omitempty" doc:"transcoders make smaller renditions of it, and AAC from Opus"`
+		HLSAccess string                     `json:"hls_access,omitempty" enum:"always,unless_limited,never" doc:"when its viewers get HLS, where any number can share a seat; unless_limited = not with seats or one_viewer_per_seat"`
+		Region    *string                    `json:"region,omitempty" maxLength:"63" doc:"id of the region whose origin its publishers use; empty = home"`
 	}
 }
 
@@ -214,12 +217,15 @@ func (s streamAPI) changeStream(ctx context.Context, in *streamChange) (*oneStre
 			return nil, err
 		}
 	}
+	switchedOn := func(sent *bool, was bool) bool { return sent != nil && *sent && !was }
+	if err := checkServable(v.Namespace, switchedOn(in.Body.Record, v.Record), switchedOn(in.Body.Transcode, v.Transcode)); err != nil {
+		return nil, err
+	}
 	v, err = s.store.UpdateStream(ctx, v.Scope, v.ID, func(v *store.Stream) {
-		if in.Body.Seats.sent {
-			v.Seats = in.Body.Seats.value
-		}
-		if in.Body.TurnS.sent {
-			v.Turn = turn(in.Body.TurnS.value)
+		in.Body.Seats.Set(&v.Seats)
+		v.HLSAccess = cmp.Or(in.Body.HLSAccess, v.HLSAccess)
+		if in.Body.TurnS.Sent {
+			v.Turn = turn(in.Body.TurnS.Value)
 		}
 		if in.Body.Public != nil {
 			v.Public = *in.Body.Public
@@ -260,41 +266,4 @@ func (s streamAPI) removeStream(ctx context.Context, in *streamPath) (*struct{},
 	s.limits.Forget(v.Scope)
 	s.docs.RefreshNow(ctx)
 	return nil, nil
-}
-
-// limit is a number that may be null, for no limit, or absent.
-type limit[B bounds] struct {
-	sent  bool
-	value *int64
-}
-
-type bounds interface{ bounds() (least, most int64) }
-
-type seats struct{}
-
-func (seats) bounds() (int64, int64) { return 0, 1_000_000_000 }
-
-type turns struct{}
-
-func (turns) bounds() (int64, int64) { return 1, maxTurn }
-
-type traffic struct{}
-
-func (traffic) bounds() (int64, int64) { return 0, 1 << 53 } // what JavaScript reads exactly
-
-// Schema describes the accepted values in the API document.
-func (limit[B]) Schema(huma.Registry) *huma.Schema {
-	var b B
-	least, most := b.bounds()
-	low, high := float64(least), float64(most)
-	return &huma.Schema{Type: huma.TypeInteger, Nullable: true, Minimum: &low, Maximum: &high}
-}
-
-// UnmarshalJSON records that the number was sent.
-func (l *limit[B]) UnmarshalJSON(b []byte) error {
-	l.sent = true
-	if err := json.Unmarshal(b, &l.value); err != nil {
-		return errors.New("neither a whole number nor null")
-	}
-	return nil
 }

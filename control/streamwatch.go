@@ -170,7 +170,7 @@ func (s *streamWatcher) askServices(ctx context.Context, now time.Time, sights m
 		if rate, measured := ingested[r.Scope+"/"+r.Namespace]; measured {
 			bitrates[id] = rate
 		}
-		if r.Record {
+		if r.Record && recordable(r.Namespace) {
 			wanted = append(wanted, id)
 		}
 	}

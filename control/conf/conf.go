@@ -37,6 +37,7 @@ type Control struct {
 	OperatorKeyFile string `key:"operator_key_file" help:"file of the operators' keys (ok_…), one per line; reloaded when it changes; empty = operators have no access"`
 
 	TokenTTL            time.Duration   `key:"token_ttl" help:"how long viewers' tokens are valid unless a call asks for something else; 1m to 24h"`
+	HLSWithSeats        bool            `key:"hls_with_seats" help:"new streams get HLS even if their seats are limited, which HLS cannot enforce; false = their hls_access starts as unless_limited"`
 	TrustedProxies      []string        `key:"trusted_proxies" help:"addresses and networks of proxies whose X-Forwarded-For header is trusted"`
 	CallsPerAddress     float64         `key:"calls_per_address" help:"calls without a key that one address may make per second, with bursts of ten times as many; 0 = no limit"`
 	WrongKeysPerAddress float64         `key:"wrong_keys_per_address" help:"calls with a wrong key that one address may make per second before it gets 429 in place of 401, with bursts of ten times as many; 0 = no limit"`
@@ -68,6 +69,7 @@ type AccountLimits struct {
 	Tokens       int     `key:"tokens" help:"tokens of an account's viewers that have not expired, and likewise of its publishers; closed ones count for both; renewals are never refused; 0 = no limit"`
 	ClosedTokens int     `key:"closed_tokens" help:"closed tokens of an account that relays refuse at the door; agents end the sessions of the others; 0 = as many as fit"`
 	Waiting      int     `key:"waiting" help:"viewers in all waiting rooms of an account; 0 = no limit"`
+	Transcoding  bool    `key:"transcoding" help:"new accounts may transcode; false = their max_transcoded_streams starts at 0"`
 }
 
 // AlertFormat is the form of an alert.
@@ -83,8 +85,9 @@ func Default() Control {
 		KeyRotation: 30 * 24 * time.Hour, UsageKeep: 90 * 24 * time.Hour, UsageHoursKeep: 45 * 24 * time.Hour, TokenTTL: 10 * time.Minute,
 		Account: AccountLimits{
 			Calls: 50, TokenCalls: 2000, Streams: 10_000, NameBytes: 1 << 20, StreamKeys: 20_000, Tokens: 200_000, ClosedTokens: 20_000, Waiting: 50_000,
+			Transcoding: true,
 		},
-		CallsPerAddress: 20, WrongKeysPerAddress: 5, StatusName: "moqmesh", AlertFormat: "json",
+		HLSWithSeats: true, CallsPerAddress: 20, WrongKeysPerAddress: 5, StatusName: "moqmesh", AlertFormat: "json",
 		ACME: certs.DefaultAuthority, Log: logging.Default, ShutdownPatience: 10 * time.Second,
 	}
 }

@@ -157,7 +157,8 @@ func ParseBytes(s string) (Bytes, error) {
 	return Bytes(n), err
 }
 
-func parseRate(s string) (Rate, error) {
+// ParseRate reads a bitrate with its unit.
+func ParseRate(s string) (Rate, error) {
 	if s = text.Trim(s); s == "0" {
 		return 0, nil
 	}

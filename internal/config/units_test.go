@@ -68,13 +68,13 @@ func TestAmount(t *testing.T) {
 
 func TestRate(t *testing.T) {
 	for in, want := range map[string]Rate{"0": 0, "25Mbps": 25e6, "500kbps": 500e3, "1.5Gbps": 1.5e9, "8bps": 8, "25mbps": 25e6, "25 Mbit/s": 25e6} {
-		if got, err := parseRate(in); err != nil || got != want {
-			t.Errorf("parseRate(%q) = %v, %v, want %v", in, got, err, want)
+		if got, err := ParseRate(in); err != nil || got != want {
+			t.Errorf("ParseRate(%q) = %v, %v, want %v", in, got, err, want)
 		}
 	}
 	for _, in := range []string{"", "25", "25MB", "25MBps", "-1bps"} {
-		if got, err := parseRate(in); err == nil {
-			t.Errorf("parseRate(%q) = %v, want an error", in, got)
+		if got, err := ParseRate(in); err == nil {
+			t.Errorf("ParseRate(%q) = %v, want an error", in, got)
 		}
 	}
 }

@@ -236,7 +236,7 @@ func decodeString(t reflect.Type, s string) (reflect.Value, error) {
 	case t == amountType:
 		out, err = parseAmount(s)
 	case t == rateType:
-		out, err = parseRate(s)
+		out, err = ParseRate(s)
 	case t.Kind() == reflect.Bool:
 		on, ok := ParseBool(s)
 		if out = on; !ok {

@@ -106,7 +106,7 @@ func (m *machine) provision(ctx context.Context, api *controlapi.Client) error {
 	}
 	scopes := controlapi.ScopesOf(accounts, firstAccount)
 	if len(scopes) == 0 {
-		account, _, err := api.AddAccount(ctx, controlapi.Fields{"name": firstAccount})
+		account, _, err := api.AddAccount(ctx, controlapi.Fields{"name": firstAccount, "max_transcoded_streams": nil})
 		if err != nil {
 			return err
 		}

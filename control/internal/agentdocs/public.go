@@ -5,11 +5,15 @@ import "github.com/moqmesh/moqmesh/token"
 // PublicStreams returns the ids of the streams that anybody may watch without a token, by path. The map must not be changed.
 func (t *Snapshot) PublicStreams() map[string]string { return t.public() }
 
-// publicStreams leaves out those whose seats or turns are limited, and those whose name may still carry a former owner's broadcast.
+// StreamsWithoutHLS returns the ids of the streams whose viewers get no HLS. The map must not be changed.
+func (t *Snapshot) StreamsWithoutHLS() map[string]bool { return t.withoutHLS() }
+
+// publicStreams leaves out those that get no HLS, those whose seats or turns are limited, and those whose name may still carry a
+// former owner's broadcast.
 func (d *streamDocs) publicStreams() map[string]string {
 	all := make(map[string]string)
 	for _, r := range d.Streams {
-		if r.Public && !r.Seats && !r.Turns && !d.boundaries.handovers[[2]string{r.Scope, r.Namespace}].Pending {
+		if r.Public && !r.NoHLS && !r.Seats && !r.Turns && !d.boundaries.handovers[[2]string{r.Scope, r.Namespace}].Pending {
 			all[token.Join(r.Scope, r.Namespace)] = r.Stream
 		}
 	}

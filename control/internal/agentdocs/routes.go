@@ -30,18 +30,16 @@ type streamDocs struct {
 	namespaces func() map[string]string
 	public     func() map[string]string
 	transcoded func() map[string]string
-	oneViewer  map[string]bool // ids of the streams whose seats are for one viewer each
-	allStreams bool            // no route and no protected stream was left out
-	routes     sync.Map        // upstream -> func() json.RawMessage
+	oneViewer  func() map[string]bool // ids of the streams whose seats are for one viewer each
+	withoutHLS func() map[string]bool
+	allStreams bool     // no route and no protected stream was left out
+	routes     sync.Map // upstream -> func() json.RawMessage
 }
 
 func newStreamDocs(streams []store.Route, handovers []ownership.Handover) *streamDocs {
-	d := &streamDocs{Streams: streams, boundaries: newBoundaries(streams, handovers), oneViewer: make(map[string]bool)}
-	for _, r := range streams {
-		if r.OneViewer {
-			d.oneViewer[r.Stream] = true
-		}
-	}
+	d := &streamDocs{Streams: streams, boundaries: newBoundaries(streams, handovers)}
+	d.oneViewer = d.idsOf(func(r store.Route) bool { return r.OneViewer })
+	d.withoutHLS = d.idsOf(func(r store.Route) bool { return r.NoHLS })
 	d.Protected, d.allStreams = protectedPaths(streams)
 	d.allStreams = d.allStreams && len(d.fitting(usualUpstream)) == len(streams)
 	d.public = sync.OnceValue(d.publicStreams)
@@ -56,6 +54,19 @@ func newStreamDocs(streams []store.Route, handovers []ownership.Handover) *strea
 	return d
 }
 
+// idsOf returns a function that finds the ids of some streams when it is first called.
+func (d *streamDocs) idsOf(matches func(store.Route) bool) func() map[string]bool {
+	return sync.OnceValue(func() map[string]bool {
+		ids := make(map[string]bool)
+		for _, r := range d.Streams {
+			if matches(r) {
+				ids[r.Stream] = true
+			}
+		}
+		return ids
+	})
+}
+
 // Namespaces returns the broadcast names of all streams, by stream id. The map must not be changed.
 func (t *Snapshot) Namespaces() map[string]string {
 	if t == nil {
@@ -65,7 +76,7 @@ func (t *Snapshot) Namespaces() map[string]string {
 }
 
 // OneViewer reports whether only one viewer may watch from each seat of a stream.
-func (t *Snapshot) OneViewer(stream string) bool { return t.oneViewer[stream] }
+func (t *Snapshot) OneViewer(stream string) bool { return t.oneViewer()[stream] }
 
 func scopeOfRoute(r store.Route) string { return r.Scope }
 

@@ -67,6 +67,7 @@ func newAccountDocs(v store.Shared, streams *streamDocs, closedShare int) (*acco
 	}
 	for _, scope := range slices.Concat(v.Scopes, v.Suspended) {
 		account := streams.boundaries.accounts[scope]
+		account.MaxBroadcasts, account.MaxPublishBPS = v.Sending[scope].Broadcasts, v.Sending[scope].BPS
 		account.Closed = make(map[string]int64)
 		file.Scopes[scope] = account
 	}

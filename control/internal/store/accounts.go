@@ -5,6 +5,8 @@ import (
 	"database/sql"
 	"fmt"
 	"time"
+
+	"github.com/moqmesh/moqmesh/internal/controlapi/apitypes"
 )
 
 // MaxAccounts limits the number of accounts, because relays are told about all of them.
@@ -20,6 +22,7 @@ type Account struct {
 	Limits
 	OneViewer bool // only one viewer may watch from each seat of its streams
 	Retention Retention
+	Sending   apitypes.SendLimits
 }
 
 // Retention is how much archives keep of an account's recordings; nil = as the archive is set.
@@ -50,7 +53,7 @@ func (e *LimitError) Error() string {
 }
 
 const accountColumns = `scope, name, secret_hash, created_ms, suspended_ms, max_streams, max_viewers, max_month_bytes, over_limit, one_viewer,
-	max_recording_bytes, max_recording_age_s, max_transcoded_streams`
+	max_recording_bytes, max_recording_age_s, max_transcoded_streams, max_broadcasts, max_publish_bps`
 
 func (a Account) values() []any {
 	var suspended sql.Null[int64]
@@ -58,15 +61,17 @@ func (a Account) values() []any {
 		suspended = sql.Null[int64]{V: toMs(*a.Suspended), Valid: true}
 	}
 	return []any{a.Scope, a.Name, a.SecretHash, toMs(a.Created), suspended, nullable(a.Streams), nullable(a.Viewers), nullable(a.MonthBytes),
-		sql.Null[string]{V: a.OverLimit, Valid: a.OverLimit != ""}, flag(a.OneViewer), nullable(a.Retention.Bytes), nullable(a.Retention.AgeSeconds), nullable(a.Transcoded)}
+		sql.Null[string]{V: a.OverLimit, Valid: a.OverLimit != ""}, flag(a.OneViewer), nullable(a.Retention.Bytes), nullable(a.Retention.AgeSeconds), nullable(a.Transcoded),
+		nullable(a.Sending.Broadcasts), nullable(a.Sending.BPS)}
 }
 
 func scanAccount(scan func(...any) error) (a Account, err error) {
 	var created int64
 	var suspended, streams, viewers, bytes, transcoded sql.Null[int64]
 	var over sql.Null[string]
-	var oneViewer, keptBytes, keptAge sql.Null[int64]
-	err = scan(&a.Scope, &a.Name, &a.SecretHash, &created, &suspended, &streams, &viewers, &bytes, &over, &oneViewer, &keptBytes, &keptAge, &transcoded)
+	var oneViewer, keptBytes, keptAge, broadcasts, bps sql.Null[int64]
+	err = scan(&a.Scope, &a.Name, &a.SecretHash, &created, &suspended, &streams, &viewers, &bytes, &over, &oneViewer, &keptBytes, &keptAge, &transcoded, &broadcasts, &bps)
+	a.Sending = apitypes.SendLimits{Broadcasts: pointer(broadcasts), BPS: pointer(bps)}
 	a.OneViewer, a.Retention = oneViewer.V != 0, Retention{pointer(keptBytes), pointer(keptAge)}
 	a.Created, a.Limits = fromMs(created), Limits{pointer(streams), pointer(viewers), pointer(bytes), over.V, pointer(transcoded)}
 	if suspended.Valid {
@@ -82,7 +87,7 @@ func (s accountTables) AddAccount(ctx context.Context, a Account) error {
 		if err := room(ctx, tx, MaxAccounts, `SELECT COUNT(*) FROM accounts`); err != nil {
 			return err
 		}
-		_, err := tx.ExecContext(ctx, `INSERT INTO accounts (`+accountColumns+`) VALUES ($1, $2, $3, $4, $5, $6, $7, $8, $9, $10, $11, $12, $13)`, a.values()...)
+		_, err := tx.ExecContext(ctx, `INSERT INTO accounts (`+accountColumns+`) VALUES ($1, $2, $3, $4, $5, $6, $7, $8, $9, $10, $11, $12, $13, $14, $15)`, a.values()...)
 		if err != nil {
 			return err
 		}
@@ -119,8 +124,8 @@ func (s accountTables) UpdateAccount(ctx context.Context, now time.Time, scope s
 		edit(&a)
 		v := a.values()
 		_, err := tx.ExecContext(ctx, `UPDATE accounts SET name = $1, suspended_ms = $2, max_streams = $3, max_viewers = $4, max_month_bytes = $5, over_limit = $6, one_viewer = $7,
-			max_recording_bytes = $8, max_recording_age_s = $9, max_transcoded_streams = $10 WHERE scope = $11`,
-			v[1], v[4], v[5], v[6], v[7], v[8], flag(a.OneViewer), v[10], v[11], v[12], scope)
+			max_recording_bytes = $8, max_recording_age_s = $9, max_transcoded_streams = $10, max_broadcasts = $11, max_publish_bps = $12 WHERE scope = $13`,
+			v[1], v[4], v[5], v[6], v[7], v[8], flag(a.OneViewer), v[10], v[11], v[12], v[13], v[14], scope)
 		if err != nil {
 			return err
 		}

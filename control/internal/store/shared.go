@@ -9,6 +9,7 @@ import (
 	"time"
 
 	"github.com/moqmesh/moqmesh/control/internal/ownership"
+	"github.com/moqmesh/moqmesh/internal/controlapi/apitypes"
 )
 
 // Revisions count the changes of what agents are told. They follow the clock, so they increase even when an older
@@ -43,6 +44,9 @@ type Shared struct {
 	Handovers []ownership.Handover
 	Members   []Member  // in the order in which they joined
 	Restored  time.Time // from a backup; zero = never
+
+	Sending           map[string]apitypes.SendLimits // of accounts that have their own, by scope; nil = none has
+	OneViewerAccounts map[string]bool                // the scopes of accounts whose seats are all for one viewer; nil = there is none
 }
 
 // Closed is a token that must not be accepted any more.
@@ -61,9 +65,10 @@ type Route struct {
 	OneViewer        bool      // for each seat, as the stream or its account says
 	Record, Rewind   bool      // see [Stream]
 	RecordSince      time.Time // when Record was last switched on; zero = unknown
-	Seats            bool      // their number is limited; up to date only if Public
+	Seats            bool      // their number is limited
 	Transcode        bool      // see [Stream]
 	Region           string    // see [Stream]
+	NoHLS            bool      // see [Stream.RefusesHLS]
 }
 
 // Revisions returns the current revisions with one small query.
@@ -125,7 +130,7 @@ func (s *Store) SharedSince(ctx context.Context, last Shared) (Shared, error) {
 	if err == nil && v.Revisions.Routes != last.Revisions.Routes {
 		v.Routes, err = list(ctx, tx, scanRoute, `SELECT scope, namespace, id, turn_ms IS NOT NULL, COALESCE(protected, 0) <> 0, public <> 0,
 			COALESCE(one_viewer, 0) <> 0 OR scope IN (SELECT scope FROM accounts WHERE one_viewer <> 0),
-			COALESCE(recorded, 0) <> 0, COALESCE(rewind, 0) <> 0, recorded_ms, seats IS NOT NULL, COALESCE(transcoded, 0) <> 0, COALESCE(region, '')
+			COALESCE(recorded, 0) <> 0, COALESCE(rewind, 0) <> 0, recorded_ms, seats, COALESCE(transcoded, 0) <> 0, COALESCE(region, ''), COALESCE(hls_access, '')
 			FROM streams ORDER BY scope, namespace`)
 		if err == nil {
 			v.Handovers, err = handovers(ctx, tx)
@@ -166,7 +171,8 @@ func (v *Shared) readScopes(ctx context.Context, q querier, last Shared) (err er
 // readAccounts reads what is shared about accounts.
 func (v *Shared) readAccounts(ctx context.Context, q querier) error {
 	all, err := list(ctx, q, scanAccount, `SELECT `+accountColumns+` FROM accounts ORDER BY scope`)
-	v.Limited, v.Names, v.Retention = make(map[string]Limits), make(map[string]string), nil
+	v.Limited, v.Names = make(map[string]Limits), make(map[string]string)
+	v.Retention, v.Sending, v.OneViewerAccounts = nil, nil, nil
 	for _, a := range all {
 		if a.Name != "" {
 			v.Names[a.Scope] = a.Name
@@ -180,14 +186,25 @@ func (v *Shared) readAccounts(ctx context.Context, q querier) error {
 			v.Limited[a.Scope] = a.Limits
 		}
 		if a.Retention != (Retention{}) {
-			if v.Retention == nil {
-				v.Retention = make(map[string]Retention)
-			}
-			v.Retention[a.Scope] = a.Retention
+			put(&v.Retention, a.Scope, a.Retention)
+		}
+		if a.Sending != (apitypes.SendLimits{}) {
+			put(&v.Sending, a.Scope, a.Sending)
+		}
+		if a.OneViewer {
+			put(&v.OneViewerAccounts, a.Scope, true)
 		}
 	}
 	slices.Sort(v.Suspended) // PostgreSQL may order text by other rules
 	return err
+}
+
+// put sets a key of a map that may be nil.
+func put[V any](m *map[string]V, key string, value V) {
+	if *m == nil {
+		*m = make(map[string]V)
+	}
+	(*m)[key] = value
 }
 
 // snapshot begins a transaction that sees one state of the data, as those of SQLite always do.
@@ -206,9 +223,11 @@ func scanClosed(scan func(...any) error) (c Closed, err error) {
 }
 
 func scanRoute(scan func(...any) error) (r Route, err error) {
-	var since sql.Null[int64]
-	err = scan(&r.Scope, &r.Namespace, &r.Stream, &r.Turns, &r.Protected, &r.Public, &r.OneViewer, &r.Record, &r.Rewind, &since, &r.Seats, &r.Transcode, &r.Region)
-	r.RecordSince = timeOrZero(since)
+	var since, seats sql.Null[int64]
+	var hlsAccess string
+	err = scan(&r.Scope, &r.Namespace, &r.Stream, &r.Turns, &r.Protected, &r.Public, &r.OneViewer, &r.Record, &r.Rewind, &since, &seats, &r.Transcode, &r.Region, &hlsAccess)
+	r.RecordSince, r.Seats = timeOrZero(since), seats.Valid
+	r.NoHLS = Stream{Seats: pointer(seats), Public: r.Public, HLSAccess: hlsAccess}.RefusesHLS(r.OneViewer)
 	return r, err
 }
 

@@ -7,6 +7,7 @@ import (
 	"time"
 
 	"github.com/moqmesh/moqmesh/control/internal/ownership"
+	"github.com/moqmesh/moqmesh/internal/controlapi/apitypes"
 )
 
 // MaxStreams limits the streams of an account.
@@ -29,9 +30,21 @@ type Stream struct {
 	Opens     time.Time
 	Transcode bool   // transcoders make renditions of it
 	Region    string // whose origin its publishers use; "" = home
+	HLSAccess string // one of [apitypes.HLSAccesses]; "" = nobody has chosen, so always
 }
 
-const streamColumns = `id, scope, namespace, seats, turn_ms, public, created_ms, protected, one_viewer, recorded, rewind, opens_ms, transcoded, region`
+// LimitsSeats reports whether HLS would bypass a limit on the stream's viewers: any number of players can share a token there.
+// oneViewer is the setting of its account.
+func (v Stream) LimitsSeats(oneViewer bool) bool {
+	return v.Seats != nil || !v.Public && (v.OneViewer || oneViewer)
+}
+
+// RefusesHLS reports whether HLS servers turn the stream's viewers away. oneViewer is the setting of its account.
+func (v Stream) RefusesHLS(oneViewer bool) bool {
+	return v.HLSAccess == apitypes.HLSNever || v.HLSAccess == apitypes.HLSUnlessLimited && v.LimitsSeats(oneViewer)
+}
+
+const streamColumns = `id, scope, namespace, seats, turn_ms, public, created_ms, protected, one_viewer, recorded, rewind, opens_ms, transcoded, region, hls_access`
 
 // AddStream adds a stream. ErrExists: the account has one with this namespace.
 func (s streamTables) AddStream(ctx context.Context, v Stream) error {
@@ -54,9 +67,9 @@ func (s streamTables) AddStreamWithKeys(ctx context.Context, v Stream, keys []St
 			return err
 		}
 		opens := sql.Null[int64]{V: toMs(v.Created.Add(ownership.Settle)), Valid: shared}
-		_, err = tx.ExecContext(ctx, `INSERT INTO streams (`+streamColumns+`, recorded_ms) VALUES ($1, $2, $3, $4, $5, $6, $7, $8, $9, $10, $11, $12, $13, $14, $15)`,
+		_, err = tx.ExecContext(ctx, `INSERT INTO streams (`+streamColumns+`, recorded_ms) VALUES ($1, $2, $3, $4, $5, $6, $7, $8, $9, $10, $11, $12, $13, $14, $15, $16)`,
 			v.ID, v.Scope, v.Namespace, nullable(v.Seats), nullable(milliseconds(v.Turn)), flag(v.Public), toMs(v.Created), flag(v.Protected), flag(v.OneViewer),
-			flag(v.Record), flag(v.Rewind), opens, flag(v.Transcode), v.Region, sql.Null[int64]{V: toMs(v.Created), Valid: v.Record})
+			flag(v.Record), flag(v.Rewind), opens, flag(v.Transcode), v.Region, v.HLSAccess, sql.Null[int64]{V: toMs(v.Created), Valid: v.Record})
 		if err != nil {
 			return err
 		}
@@ -136,7 +149,7 @@ func (s streamTables) UpdateStream(ctx context.Context, scope, id string, edit f
 		}
 		if (was.Turn != nil) != (v.Turn != nil) || was.Protected != v.Protected || was.Public != v.Public || was.OneViewer != v.OneViewer ||
 			was.Record != v.Record || was.Rewind != v.Rewind || was.Transcode != v.Transcode || was.Region != v.Region ||
-			v.Public && (was.Seats != nil) != (v.Seats != nil) {
+			was.HLSAccess != v.HLSAccess || (was.Seats != nil) != (v.Seats != nil) {
 			if err := bump(ctx, tx, routesRevision, time.Now()); err != nil {
 				return err
 			}
@@ -147,8 +160,8 @@ func (s streamTables) UpdateStream(ctx context.Context, scope, id string, edit f
 			}
 		}
 		_, err := tx.ExecContext(ctx, `UPDATE streams SET seats = $1, turn_ms = $2, public = $3, protected = $4, one_viewer = $5, recorded = $6, rewind = $7,
-			transcoded = $8, region = $9 WHERE id = $10`,
-			nullable(v.Seats), nullable(milliseconds(v.Turn)), flag(v.Public), flag(v.Protected), flag(v.OneViewer), flag(v.Record), flag(v.Rewind), flag(v.Transcode), v.Region, id)
+			transcoded = $8, region = $9, hls_access = $10 WHERE id = $11`,
+			nullable(v.Seats), nullable(milliseconds(v.Turn)), flag(v.Public), flag(v.Protected), flag(v.OneViewer), flag(v.Record), flag(v.Rewind), flag(v.Transcode), v.Region, v.HLSAccess, id)
 		return err
 	})
 	return v, err
@@ -188,9 +201,9 @@ func lockStream(ctx context.Context, tx *sql.Tx, id string) error {
 func scanStream(scan func(...any) error) (v Stream, err error) {
 	var seats, turn, protected, oneViewer, record, rewind, opens, transcode sql.Null[int64]
 	var public, created int64
-	var region sql.Null[string]
-	err = scan(&v.ID, &v.Scope, &v.Namespace, &seats, &turn, &public, &created, &protected, &oneViewer, &record, &rewind, &opens, &transcode, &region)
-	v.Opens, v.Transcode, v.Region = timeOrZero(opens), transcode.V != 0, region.V
+	var region, hlsAccess sql.Null[string]
+	err = scan(&v.ID, &v.Scope, &v.Namespace, &seats, &turn, &public, &created, &protected, &oneViewer, &record, &rewind, &opens, &transcode, &region, &hlsAccess)
+	v.Opens, v.Transcode, v.Region, v.HLSAccess = timeOrZero(opens), transcode.V != 0, region.V, hlsAccess.V
 	v.Protected, v.OneViewer, v.Record, v.Rewind = protected.V != 0, oneViewer.V != 0, record.V != 0, rewind.V != 0
 	v.Seats, v.Public, v.Created = pointer(seats), public != 0, fromMs(created)
 	if turn.Valid {

@@ -9,6 +9,7 @@ import (
 	"time"
 
 	"github.com/moqmesh/moqmesh/internal/controlapi/apitypes"
+	"github.com/moqmesh/moqmesh/internal/controlapi/tokenid"
 )
 
 const (
@@ -20,6 +21,8 @@ const (
 	listPeriod = 10 * time.Second
 	// rulesLife is how long public streams stay open without the control API: as long as its tokens do by default.
 	rulesLife = 10 * time.Minute
+	// rulesLag is how much older than their arrival rules can be, and covers that tokens have whole seconds.
+	rulesLag = 3 * time.Second
 )
 
 // Errors of Admit.
@@ -81,7 +84,7 @@ func (a *Audience) Follow(now time.Time, rules apitypes.PublicRules) {
 	a.mu.Lock()
 	defer a.mu.Unlock()
 	if rules.Rev == a.rules.Rev {
-		rules.Streams = a.rules.Streams
+		rules.Streams, rules.NoHLS = a.rules.Streams, a.rules.NoHLS
 	}
 	a.rules, a.confirmed = rules, now
 }
@@ -94,6 +97,13 @@ func (a *Audience) Public(now time.Time, path string) string {
 		return ""
 	}
 	return a.rules.Streams[path]
+}
+
+// Refuses reports whether the stream of a token gets no HLS. If the token is newer than the rules, its own mark counts too.
+func (a *Audience) Refuses(tokenID string, issued time.Time) bool {
+	a.mu.Lock()
+	defer a.mu.Unlock()
+	return a.rules.NoHLS[tokenid.Stream(tokenID)] || tokenid.LacksHLS(tokenID) && a.confirmed.Before(issued.Add(rulesLag))
 }
 
 // Admit notes a request. After ErrUncounted it may still be served.

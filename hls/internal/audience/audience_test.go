@@ -6,6 +6,7 @@ import (
 	"time"
 
 	"github.com/moqmesh/moqmesh/internal/controlapi/apitypes"
+	"github.com/moqmesh/moqmesh/internal/controlapi/tokenid"
 )
 
 func second(n int) time.Time { return time.Unix(1e9+int64(n), 0) }
@@ -63,4 +64,25 @@ func TestFloodLeavesRoomForOthers(t *testing.T) {
 	if flood.Client != apitypes.MaxServiceViewers/2 || a.Admit(second(0), Viewer{Scope: "tn_b"}) != nil || a.Admit(second(0), Viewer{Scope: "tn_a", Token: "ann"}) != nil {
 		t.Errorf("%d clients of one account are counted; want half of the places, and room for others", flood.Client)
 	}
+}
+
+func TestStreamsWithoutHLS(t *testing.T) {
+	const stream = "st_0123456789abcdef"
+	var a Audience
+	issued := time.Unix(1000, 0)
+	plain, marked := tokenid.New(stream, "x"), tokenid.New(stream, tokenid.WithoutHLS("x"))
+	expect := func(when string, wantPlain, wantMarked bool) {
+		t.Helper()
+		if a.Refuses(plain, issued) != wantPlain || a.Refuses(marked, issued) != wantMarked {
+			t.Errorf("%s: want refusals %t without the mark, and %t with it", when, wantPlain, wantMarked)
+		}
+	}
+	expect("without rules", false, true)
+	a.Follow(issued, apitypes.PublicRules{Rev: 1})
+	expect("with rules that may be older than the stream", false, true)
+	a.Follow(issued.Add(time.Minute), apitypes.PublicRules{Rev: 2, NoHLS: map[string]bool{stream: true}})
+	a.Follow(issued.Add(2*time.Minute), apitypes.PublicRules{Rev: 2})
+	expect("with rules that name it", true, true)
+	a.Follow(issued.Add(3*time.Minute), apitypes.PublicRules{Rev: 3})
+	expect("once its owner has allowed HLS", false, false)
 }

@@ -86,12 +86,23 @@ func (s *Service) authorizeViewer(r *http.Request, q *request) (grant auth.Grant
 		grant, err = s.authorizeLive(r.Context(), q)
 	}
 	if err == nil {
+		err = s.checkOffered(grant)
+	}
+	if err == nil {
 		err = s.countViewer(r, grant)
 	}
 	if grant.Scope != "" { // tokens that name no stream count as one stream of their account
 		q.stream = cmp.Or(tokenid.Stream(grant.TokenID), grant.Scope)
 	}
 	return grant, err
+}
+
+// checkOffered refuses the viewers of a stream that gets no HLS. The link to a clip is its owner's own choice.
+func (s *Service) checkOffered(grant auth.Grant) error {
+	if grant.Scope == "" || tokenid.IsClip(grant.TokenID) || !s.audience.Refuses(grant.TokenID, grant.Issued) {
+		return nil
+	}
+	return &auth.Refusal{Status: http.StatusForbidden, Code: "no-hls", Err: errors.New("the hls_access of the stream does not allow HLS")}
 }
 
 // reauthorize decides again about a request that has waited since began.

@@ -10,6 +10,7 @@ import (
 	"time"
 
 	"github.com/moqmesh/moqmesh/internal/cli"
+	"github.com/moqmesh/moqmesh/internal/config"
 	"github.com/moqmesh/moqmesh/internal/controlapi"
 	"github.com/moqmesh/moqmesh/internal/controlapi/apitypes"
 	"github.com/moqmesh/moqmesh/internal/text"
@@ -63,6 +64,12 @@ func printAccount(out io.Writer, a controlapi.UsedAccount) error {
 	if a.MaxTranscoded != nil {
 		_, _ = fmt.Fprintf(w, "transcoded streams\tup to %d\n", *a.MaxTranscoded)
 	}
+	if a.MaxBroadcasts != nil {
+		_, _ = fmt.Fprintf(w, "broadcasts\tup to %d\n", *a.MaxBroadcasts)
+	}
+	if a.MaxPublishBPS != nil {
+		_, _ = fmt.Fprintf(w, "publishes\tup to %v\n", config.Rate(*a.MaxPublishBPS))
+	}
 	if a.MaxRecordingBytes != nil {
 		_, _ = fmt.Fprintf(w, "recordings up to\t%s\n", cli.FormatBytes(a.MaxRecordingBytes)) // Flush reports errors
 	}
@@ -104,6 +111,9 @@ func printStreams(out io.Writer, all []controlapi.Stream) error {
 		}
 		if v.Transcode {
 			access += ", transcoded"
+		}
+		if v.HLSAccess == apitypes.HLSNever {
+			access += ", no HLS"
 		}
 		if v.Region != "" {
 			access += ", region " + text.Printable(v.Region)

@@ -6,11 +6,13 @@ import (
 	"fmt"
 	"io"
 	"os"
+	"slices"
 	"strconv"
 	"strings"
 
 	"github.com/moqmesh/moqmesh/internal/cli"
 	"github.com/moqmesh/moqmesh/internal/config"
+	"github.com/moqmesh/moqmesh/internal/controlapi/apitypes"
 	"github.com/moqmesh/moqmesh/internal/text"
 )
 
@@ -55,8 +57,25 @@ func seconds(s string) (int64, error) {
 	return int64(d.Seconds()), err
 }
 
+func bitrate(s string) (int64, error) {
+	n, err := config.ParseRate(s)
+	return int64(n), err
+}
+
+// keyword returns a choice as the API spells it.
+func keyword(written string) string {
+	return strings.NewReplacer("-", "_", " ", "_").Replace(strings.ToLower(text.Trim(written)))
+}
+
+func parseHLSAccess(written string) (string, error) {
+	if access := keyword(written); slices.Contains(apitypes.HLSAccesses, access) {
+		return access, nil
+	}
+	return "", errors.New("want always, unless_limited or never")
+}
+
 func parseOverLimit(written string) (string, error) {
-	action := strings.NewReplacer("-", "_", " ", "_").Replace(strings.ToLower(text.Trim(written)))
+	action := keyword(written)
 	if action != "refuse" && action != "warn" && action != "cut_off" {
 		return "", errors.New("want refuse, warn or cut_off")
 	}
@@ -68,6 +87,8 @@ func addLimits(flags *cli.FlagSet) body {
 	sent := body{}
 	flags.Var(limitFlag{sent, "max_streams", wholeNumber, "a whole number"}, "max-streams", "`NUMBER` of streams that it may have, or none")
 	flags.Var(limitFlag{sent, "max_transcoded_streams", wholeNumber, "a whole number"}, "max-transcoded-streams", "`NUMBER` of its streams that may be transcoded, or none")
+	flags.Var(limitFlag{sent, "max_broadcasts", wholeNumber, "a whole number"}, "max-broadcasts", "`NUMBER` of broadcasts that it may publish at each relay and ingest, or none for their own limit")
+	flags.Var(limitFlag{sent, "max_publish_bps", bitrate, `a bitrate such as "20Mbps"`}, "max-publish-bitrate", "`BITRATE` that it may send to each relay and ingest, such as 20Mbps, or none for their own limit")
 	flags.Var(limitFlag{sent, "max_viewers", wholeNumber, "a whole number"}, "max-viewers", "`NUMBER` of viewers that all its streams may have at once, or none")
 	flags.Var(limitFlag{sent, "max_month_bytes", byteCount, `bytes such as "500GB"`}, "max-month-bytes", "`SIZE` of what relays may send to its viewers in a calendar month, such as 5TB, or none")
 	flags.Var(limitFlag{sent, "max_recording_bytes", byteCount, `bytes such as "500GB"`}, "max-recording-bytes", "`SIZE` of the recordings that each archive keeps, or none for the archive's own limit")
@@ -90,6 +111,10 @@ func addStreamFlags(flags *cli.FlagSet) body {
 	flags.Var(switchFlag{sent, "record"}, "record", "archives record it")
 	flags.Var(switchFlag{sent, "rewind"}, "rewind", "its viewers may rewind, and download clips")
 	flags.Var(switchFlag{sent, "transcode"}, "transcode", "transcoders make smaller renditions of it, and AAC from Opus")
+	flags.Func("hls-access", "`WHEN` its viewers get HLS, where any number can share a seat: always, unless_limited or never", func(written string) (err error) {
+		sent["hls_access"], err = parseHLSAccess(written)
+		return err
+	})
 	flags.Func("region", "`ID` of the region whose origin its publishers use, or \"\" for home", func(written string) error {
 		sent["region"] = text.Trim(written)
 		return nil

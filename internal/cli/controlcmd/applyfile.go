@@ -41,6 +41,8 @@ type wantedAccount struct {
 	MaxRecordingBytes *sizeValue  `toml:"max_recording_bytes" json:"max_recording_bytes"`
 	MaxRecordingAgeS  *countValue `toml:"max_recording_age_s" json:"max_recording_age_s"`
 	MaxTranscoded     *countValue `toml:"max_transcoded_streams" json:"max_transcoded_streams"`
+	MaxBroadcasts     *countValue `toml:"max_broadcasts" json:"max_broadcasts"`
+	MaxPublishBPS     *countValue `toml:"max_publish_bps" json:"max_publish_bps"`
 }
 
 type wantedStream struct {
@@ -54,11 +56,13 @@ type wantedStream struct {
 	Rewind    bool        `toml:"rewind" json:"rewind"`
 	Transcode bool        `toml:"transcode" json:"transcode"`
 	Region    string      `toml:"region" json:"region"`
-	Keys      []string    `toml:"keys" json:"keys"` // names of stream keys
+	HLSAccess string      `toml:"hls_access" json:"hls_access"` // "" = as it is
+	Keys      []string    `toml:"keys" json:"keys"`             // names of stream keys
 }
 
 // wantedFields are all names in such a file.
 var wantedFields = []string{"accounts", "name", "suspended", "max_streams", "max_viewers", "max_month_bytes", "over_limit", "streams", "namespace", "seats", "turn_s", "public", "protected", "one_viewer_per_seat", "keys",
+	"max_broadcasts", "max_publish_bps", "hls_access",
 	"record", "rewind", "max_recording_bytes", "max_recording_age_s", "transcode", "max_transcoded_streams", "region"}
 
 // sizeValue is a number of bytes, as a number or with a unit.
@@ -256,12 +260,14 @@ func (v *wanted) check() error {
 			wrong("account %q: over_limit: found %q, %v", a.Name, a.OverLimit, err)
 		}
 		a.OverLimit = action
-		for field, n := range map[string]*int64{"max_streams": (*int64)(a.MaxStreams), "max_viewers": (*int64)(a.MaxViewers), "max_transcoded_streams": (*int64)(a.MaxTranscoded), "max_month_bytes": (*int64)(a.MaxMonthBytes)} {
+		for field, n := range map[string]*int64{"max_streams": (*int64)(a.MaxStreams), "max_viewers": (*int64)(a.MaxViewers), "max_transcoded_streams": (*int64)(a.MaxTranscoded), "max_month_bytes": (*int64)(a.MaxMonthBytes),
+			"max_broadcasts": (*int64)(a.MaxBroadcasts), "max_publish_bps": (*int64)(a.MaxPublishBPS)} {
 			if n != nil && *n < 0 {
 				wrong("account %q: %s is negative", a.Name, field)
 			}
 		}
-		for field, n := range map[string]*int64{"max_streams": (*int64)(a.MaxStreams), "max_viewers": (*int64)(a.MaxViewers), "max_transcoded_streams": (*int64)(a.MaxTranscoded)} {
+		for field, n := range map[string]*int64{"max_streams": (*int64)(a.MaxStreams), "max_viewers": (*int64)(a.MaxViewers), "max_transcoded_streams": (*int64)(a.MaxTranscoded),
+			"max_broadcasts": (*int64)(a.MaxBroadcasts)} {
 			if n != nil && *n > maxCount {
 				wrong("account %q: %s is more than %d; leave it out for no limit", a.Name, field, maxCount)
 			}
@@ -304,6 +310,13 @@ func (w *wantedStream) check() error {
 	}
 	if w.TurnS != nil && (*w.TurnS < 1 || *w.TurnS > maxTurn) {
 		return fmt.Errorf("turn_s is not 1 to %d", maxTurn)
+	}
+	if w.HLSAccess != "" {
+		access, err := parseHLSAccess(w.HLSAccess)
+		if err != nil {
+			return fmt.Errorf("hls_access: found %q, %w", w.HLSAccess, err)
+		}
+		w.HLSAccess = access
 	}
 	for i := range w.Keys {
 		w.Keys[i] = text.Trim(w.Keys[i])

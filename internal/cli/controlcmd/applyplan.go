@@ -165,6 +165,8 @@ func (a wantedAccount) steps(had *existing) (steps []step) {
 	d.limit("max_recording_bytes", had.MaxRecordingBytes, (*int64)(a.MaxRecordingBytes))
 	d.limit("max_recording_age_s", had.MaxRecordingAgeS, (*int64)(a.MaxRecordingAgeS))
 	d.limit("max_transcoded_streams", had.MaxTranscoded, (*int64)(a.MaxTranscoded))
+	d.limit("max_broadcasts", had.MaxBroadcasts, (*int64)(a.MaxBroadcasts))
+	d.limit("max_publish_bps", had.MaxPublishBPS, (*int64)(a.MaxPublishBPS))
 	d.flag("one_viewer_per_seat", had.OneViewer, a.OneViewer)
 	d.choice("over_limit", cmp.Or(had.OverLimit, "refuse"), a.OverLimit)
 	if a.Suspended != nil {
@@ -200,6 +202,7 @@ func (w wantedStream) steps(account string, of *existing) (steps []step) {
 	d.flag("rewind", had.Rewind, w.Rewind)
 	d.flag("transcode", had.Transcode && w.Transcode, w.Transcode) // switching it off is an earlier step
 	d.choice("region", had.Region, w.Region)
+	d.choice("hls_access", had.HLSAccess, cmp.Or(w.HLSAccess, had.HLSAccess))
 	if len(d.body) > 0 {
 		s.body, s.from = d.body, d.from
 		steps = append(steps, s)

@@ -134,6 +134,7 @@ func printStream(out io.Writer, v controlapi.Stream) error {
 	var lines strings.Builder
 	for _, line := range [][2]string{
 		{"key", v.Key}, {"rtmp", v.Ingest.RTMP}, {"rtmps", v.Ingest.RTMPS}, {"srt", v.Ingest.SRT}, {"whip", v.Ingest.WHIP}, {"hls", v.HLS}, {"watch", v.Watch},
+		{"note", v.Warning},
 	} {
 		if line[1] != "" {
 			fmt.Fprintf(&lines, "\n%-6s %s", line[0], text.Printable(line[1]))
@@ -178,7 +179,7 @@ func streamChangeMain(ctx context.Context, args []string, std cli.Streams) int {
 	body := addStreamFlags(c.flags)
 	return c.one(ctx, args, std, 1, func(stream controlapi.StreamResource, _ []string) error {
 		if len(body) == 0 {
-			return c.flags.UsageErrorf("nothing to change: name --seats, --turn, --public, --protected, --one-viewer-per-seat, --record, --rewind, --transcode or --region")
+			return c.flags.UsageErrorf("nothing to change: name --seats, --turn, --public, --protected, --one-viewer-per-seat, --record, --rewind, --transcode, --hls-access or --region")
 		}
 		return stream.Change(ctx, body)
 	})

@@ -65,10 +65,11 @@ type TranscodeRules struct {
 	Streams map[string]string `json:"streams,omitempty" doc:"their ids by path"`
 }
 
-// PublicRules say what an HLS server serves without a token.
+// PublicRules say what an HLS server serves without a token, and what it does not serve with one.
 type PublicRules struct {
 	Rev     uint64            `json:"rev" doc:"revision of the streams"`
 	Streams map[string]string `json:"streams,omitempty" doc:"their ids by path; left out if the report has this revision"`
+	NoHLS   map[string]bool   `json:"no_hls,omitempty" doc:"ids of the streams whose viewers get no HLS; left out like streams"`
 	Full    map[string]bool   `json:"full,omitempty" doc:"accounts that get no new viewers, by scope; true = their present ones are cut off too"`
 }
 

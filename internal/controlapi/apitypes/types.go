@@ -24,6 +24,9 @@ type Account struct {
 	MaxRecordingBytes *int64 `json:"max_recording_bytes,omitempty" doc:"how much each archive keeps of its recordings, in bytes; absent = as the archive is set"`
 	MaxRecordingAgeS  *int64 `json:"max_recording_age_s,omitempty" doc:"how many seconds archives keep its recordings; absent = as the archive is set"`
 	MaxTranscoded     *int64 `json:"max_transcoded_streams,omitempty" doc:"how many of its streams may have transcode; absent = no limit"`
+
+	MaxBroadcasts *int64 `json:"max_broadcasts,omitempty" doc:"how many broadcasts it may publish at each relay and ingest; absent = as those are set"`
+	MaxPublishBPS *int64 `json:"max_publish_bps,omitempty" doc:"how many bits per second it may send to each relay and ingest; absent = as those are set"`
 }
 
 // Stream is a stream as its account sees it.
@@ -45,12 +48,25 @@ type Stream struct {
 	Region        string `json:"region,omitempty" doc:"id of the region whose origin its publishers use; absent = home"`
 	RegionIgnored string `json:"region_ignored,omitempty" doc:"why region has no effect; absent = it has"`
 
+	HLSAccess string `json:"hls_access,omitempty" doc:"when its viewers get HLS: always, unless_limited or never; absent = nobody has chosen, so always"`
+	Warning   string `json:"warning,omitempty" doc:"what its owner should know about its settings"`
+
 	Ingest IngestAddresses `json:"ingest,omitzero" required:"false" doc:"where encoders send it; absent = the fleet has no ingest with an address"`
 	HLS    string          `json:"hls,omitempty" doc:"its playlist; TOKEN in it stands for a viewer's token"`
 	Watch  string          `json:"watch,omitempty" doc:"a page that plays it; unless it is public, append #token= and a viewer's token"`
 	Key    string          `json:"key,omitempty" doc:"sk_…; only in the answer to with_key, and it cannot be shown again"`
 	KeyID  string          `json:"key_id,omitempty" doc:"key_…, the id of that key"`
 }
+
+// The values of a stream's hls_access. HLS has no sessions, so any number of players can share one token there.
+const (
+	HLSAlways        = "always"
+	HLSUnlessLimited = "unless_limited" // by seats, or by one viewer per seat
+	HLSNever         = "never"
+)
+
+// HLSAccesses lists those values.
+var HLSAccesses = []string{HLSAlways, HLSUnlessLimited, HLSNever}
 
 // KeyPlaceholder and TokenPlaceholder stand in an address for a secret that the API does not have.
 const KeyPlaceholder, TokenPlaceholder = "STREAM_KEY", "TOKEN"

@@ -7,7 +7,10 @@ import (
 )
 
 // The random text of an id may follow marks, each of which ends with a hyphen. The marks of publishers and clips come first.
-const endMark = "e" // and Unix seconds in base 36
+const (
+	endMark   = "e" // and Unix seconds in base 36
+	noHLSMark = "n"
+)
 
 // WithEnd marks the random text of a token that no renewal takes beyond a time; zero = there is none. The id is signed, so
 // the end holds even while the API cannot read its store.
@@ -26,6 +29,16 @@ func End(id string) time.Time {
 		return time.Time{}
 	}
 	return time.Unix(seconds, 0).UTC()
+}
+
+// WithoutHLS marks the random text of a viewer's token for a stream that gets no HLS. An HLS server goes by the mark until the API
+// has told it about the stream.
+func WithoutHLS(random string) string { return noHLSMark + "-" + random }
+
+// LacksHLS reports whether an id has that mark.
+func LacksHLS(id string) bool {
+	_, found := mark(id, noHLSMark)
+	return found
 }
 
 // mark returns the rest of the mark that begins with a letter, and whether the id has one.
