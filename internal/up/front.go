@@ -50,7 +50,7 @@ func (p *layout) router() http.Handler {
 		"fetch": relay, "announced": relay, "ready": relay, "certificate.sha256": relay, "certificates.json": relay,
 	}
 	if p.WHIPPort != 0 {
-		byPath["whip"] = to("/whip/", whip, p.inner.whip, "ingest")
+		byPath["whip"] = routeWHIP(to("/", whip, p.inner.whip, "ingest"), to("/whip/", whip, p.inner.whip, "ingest"))
 	}
 	return http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
 		first, _, _ := strings.Cut(strings.TrimPrefix(r.URL.Path, "/"), "/")
@@ -61,6 +61,19 @@ func (p *layout) router() http.Handler {
 			byPath[first].ServeHTTP(w, r)
 		default:
 			api.ServeHTTP(w, r)
+		}
+	})
+}
+
+// routeWHIP forwards a path as it is, since the ingest's own endpoints begin with /whip. Up to 0.4.0 that segment was
+// stripped, so encoders were set to /whip/whip/NAME or /whip/NAME/whip. Those are still stripped.
+func routeWHIP(unchanged, stripped http.Handler) http.Handler {
+	return http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
+		rest := strings.Trim(strings.TrimPrefix(r.URL.Path, "/whip"), "/")
+		if strings.HasPrefix(rest+"/", "whip/") || strings.HasSuffix(rest, "/whip") {
+			stripped.ServeHTTP(w, r)
+		} else {
+			unchanged.ServeHTTP(w, r)
 		}
 	})
 }

@@ -152,7 +152,9 @@ func TestRouter(t *testing.T) {
 	p := layout{Settings: Settings{WHIPPort: 1}, inner: innerPorts{api: part("api"), relayWeb: part("relay"), hls: part("hls"), archive: part("archive"), whip: part("ingest")}}
 	for path, want := range map[string]string{
 		"/": "api / ", "/v1/streams?a=b": "api /v1/streams?a=b ", "/hlsx": "api /hlsx ", "/tn_a?ws": "relay /tn_a?ws ", "/fetch/tn_a": "relay /fetch/tn_a ",
-		"/hls/tn_a/a%2Fb/index.m3u8": "hls /tn_a/a%2Fb/index.m3u8 /hls", "/archive/clip/x": "archive /clip/x /archive", "/whip/sk_a": "ingest /sk_a /whip",
+		"/hls/tn_a/a%2Fb/index.m3u8": "hls /tn_a/a%2Fb/index.m3u8 /hls", "/archive/clip/x": "archive /clip/x /archive", "/whip/sk_a": "ingest /whip/sk_a ",
+		"/whip": "ingest /whip ", "/whip/": "ingest /whip/ ", "/whip/tn_a/cam?token=t": "ingest /whip/tn_a/cam?token=t ", "/whip/whipped": "ingest /whip/whipped ",
+		"/whip/whip": "ingest /whip /whip", "/whip/whip/tn_a/cam": "ingest /whip/tn_a/cam /whip", "/whip/tn_a/cam/whip": "ingest /tn_a/cam/whip /whip",
 	} {
 		r, w := httptest.NewRequest(http.MethodGet, path, nil), httptest.NewRecorder()
 		r.Header = http.Header{"X-Forwarded-For": {"10.0.0.1"}, "X-Forwarded-Prefix": {"/forged"}}
