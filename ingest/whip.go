@@ -161,10 +161,11 @@ func (h *whip) post(w http.ResponseWriter, r *http.Request, name string) {
 	from, _ := net.ResolveTCPAddr("tcp", r.RemoteAddr)
 	secret := rand.Text()
 	refused, answered := make(chan error, 1), make(chan *call, 1)
+	var account string // set before the call is answered
 	h.s.serve(h.ctx, h.conns, "whip", from, func(ctx context.Context, admitted func()) error {
-		err := h.take(ctx, string(offer), name, token, cost, from, secret, func(c *call, account string) {
+		err := h.take(ctx, string(offer), name, token, cost, from, secret, func(c *call, verified string) {
 			admitted()
-			httpserve.Claim(r, account)
+			account = verified
 			answered <- c
 		})
 		refused <- err
@@ -172,6 +173,7 @@ func (h *whip) post(w http.ResponseWriter, r *http.Request, name string) {
 	})
 	select {
 	case c := <-answered:
+		httpserve.Claim(r, account)
 		w.Header().Set("Content-Type", "application/sdp")
 		w.Header().Set("Location", sessionLocation(r, secret))
 		w.Header().Set("ETag", c.tag())

@@ -10,7 +10,6 @@ import (
 	"net/http"
 	"net/url"
 	"strings"
-	"sync/atomic"
 	"time"
 
 	"github.com/moqmesh/moqmesh/internal/certs"
@@ -80,14 +79,14 @@ func routeWHIP(unchanged, stripped http.Handler) http.Handler {
 
 // serveFront serves the public TCP port and keeps the certificate, until ctx ends.
 func (m *machine) serveFront(ctx context.Context, handler http.Handler) error {
-	server := httpserve.Server{Handler: handler, ReadHeaderTimeout: 10 * time.Second, Grace: time.Second}
+	limit := newFrontLimit(httpserve.ConnectionsWithin(proc.Budget(), maxConnections), m.log)
+	server := httpserve.Server{Handler: httpserve.Front(handler), ReadHeaderTimeout: 10 * time.Second, Grace: time.Second}
 	if !m.local() {
 		server.TLS = m.certs.Store
 	}
 	ports, err := httpserve.Listen(ctx, m.log, httpserve.Port{
-		Key: "port", Kind: "web", Addr: config.HostPort(m.listen(m.Port)), Server: server,
-		Clients: httpserve.NewClients(httpserve.ConnectionsWithin(proc.Budget(), maxConnections), new(atomic.Uint64), m.log),
-	})
+		Key: "port", Kind: "web", Addr: config.HostPort(m.listen(m.Port)), Server: server, Clients: limit.clients,
+	}, httpserve.InternalPort(m.FrontListen, limit.monitoring()))
 	if err != nil {
 		return err
 	}
@@ -97,7 +96,8 @@ func (m *machine) serveFront(ctx context.Context, handler http.Handler) error {
 		ports.Close()
 		return err
 	}
-	return ports.Run(ctx, m.certs.Run, m.followCertificate, expiry.Watch{List: m.certs.Credentials, Log: m.log}.Run)
+	return ports.Run(ctx, m.certs.Run, m.followCertificate, expiry.Watch{List: m.certs.Credentials, Log: m.log}.Run,
+		func(ctx context.Context) error { return m.reportShortages(ctx, &limit.shortages) })
 }
 
 // awaitName holds the first order of a certificate back while the name is known to lead elsewhere: after a refused

@@ -15,6 +15,7 @@ import (
 	"github.com/moqmesh/moqmesh/internal/launch"
 	"github.com/moqmesh/moqmesh/internal/logging"
 	"github.com/moqmesh/moqmesh/internal/notify"
+	"github.com/moqmesh/moqmesh/internal/service/httpserve"
 	"github.com/moqmesh/moqmesh/internal/service/servertls"
 	"github.com/moqmesh/moqmesh/internal/up/parts"
 	"github.com/moqmesh/moqmesh/internal/up/plan"
@@ -145,7 +146,7 @@ func (m *machine) run(ctx context.Context, lock state.Lock) error {
 // part describes a program that is ready when its internal listener answers at a path.
 func (m *machine) part(name, path string) parts.Part {
 	p := parts.Part{Name: "moqmesh-" + name, File: name, Program: "moqmesh-" + name, Ready: func(context.Context) bool { return true }}
-	p.Env = []string{m.budget.variable(name)}
+	p.Env = []string{m.budget.variable(name), httpserve.BehindFront + "=1"}
 	if addr, _ := m.layers()[name].Merged().Get("internal.listen").(string); addr != "" {
 		p.Ready = launch.Serves("http://" + addr + path)
 	}

@@ -37,6 +37,8 @@ type Settings struct {
 
 	Memory MemorySettings `key:"memory"`
 
+	FrontListen config.HostPort `key:"front.internal.listen" flag:"-" help:"TCP address for the metrics of the proxy on the HTTPS port; keep it on loopback"`
+
 	Relay     config.Table `key:"relay" flag:"-" help:"further settings of the relay"`
 	Meter     config.Table `key:"meter" flag:"-" help:"further settings of its agent"`
 	Control   config.Table `key:"control" flag:"-" help:"further settings of the control API"`

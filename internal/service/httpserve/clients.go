@@ -37,13 +37,23 @@ type Clients struct {
 	// Shortages is told whose connections are closed; nil = nobody is. Set it before the first connection.
 	Shortages *quota.Shortages
 
-	mu   sync.Mutex // guards the pool, and the account and requests of each client
+	limit   int64
+	leaving atomic.Int64 // evicted connections that are still being told why
+
+	mu   sync.Mutex // guards the pool, and the fields of each client
 	pool *share.Pool[*client]
 }
 
 // NewClients returns a limit for the listeners of a server. It counts the connections that it closes in evicted.
 func NewClients(limit int, evicted *atomic.Uint64, log *slog.Logger) *Clients {
-	return &Clients{log: log, warnings: throttle.Lines{Every: time.Minute}, evicted: evicted, pool: share.New[*client](int64(limit))}
+	return &Clients{log: log, warnings: throttle.Lines{Every: time.Minute}, evicted: evicted, limit: int64(limit), pool: share.New[*client](int64(limit))}
+}
+
+// Used returns how much of the limit is taken.
+func (all *Clients) Used() int64 {
+	all.mu.Lock()
+	defer all.mu.Unlock()
+	return all.pool.Used()
 }
 
 // Limit returns a listener whose connections count against the limit.
@@ -72,10 +82,9 @@ func (all *Clients) evict(clients []*client) {
 	for _, c := range clients {
 		all.evicted.Add(1)
 		all.Shortages.Note(time.Now(), "connections", c.account)
-		if tcp, ok := c.Conn.(*net.TCPConn); ok {
-			_ = tcp.SetLinger(0) // or the kernel keeps what a slow client has not taken
+		if !c.explainEviction() {
+			c.reset()
 		}
-		_ = c.Conn.Close() // its server notices
 		if skipped, ok := all.warnings.Allow(time.Now(), "", ""); ok {
 			all.log.Warn("too many connections: closing those of the account with the most", "scope", c.account,
 				"cure", "allow more connections or memory, or put a cache in front", "repeats", skipped)
@@ -89,6 +98,17 @@ type client struct {
 	all      *Clients
 	account  string
 	requests int64 // open ones
+	// forwarded cancels the requests that [Front] is forwarding.
+	forwarded map[*http.Request]context.CancelCauseFunc
+	grace     *time.Timer // resets the connection after its eviction; nil = not started
+}
+
+// reset closes the connection at once.
+func (c *client) reset() {
+	if tcp, ok := c.Conn.(*net.TCPConn); ok {
+		_ = tcp.SetLinger(0) // or the kernel keeps what a slow client has not taken
+	}
+	_ = c.Conn.Close() // its server notices
 }
 
 // update changes the account or the requests of a client that is still counted.
@@ -112,15 +132,31 @@ func (c *client) countLocked() (evicted []*client) {
 func (c *client) NetConn() net.Conn { return c.Conn }
 
 func (c *client) Write(p []byte) (int, error) {
-	c.all.mu.Lock()
-	c.all.pool.Touch(c)
-	c.all.mu.Unlock()
+	c.touch()
 	return c.Conn.Write(p)
+}
+
+// Read counts as activity too, or a publisher on a WebSocket would be the quietest connection of its account.
+func (c *client) Read(p []byte) (int, error) {
+	n, err := c.Conn.Read(p)
+	if n > 0 {
+		c.touch()
+	}
+	return n, err
+}
+
+func (c *client) touch() {
+	c.all.mu.Lock()
+	defer c.all.mu.Unlock()
+	c.all.pool.Touch(c)
 }
 
 func (c *client) Close() error {
 	c.all.mu.Lock()
 	c.all.pool.Release(c)
+	if c.grace != nil && c.grace.Stop() {
+		c.all.leaving.Add(-1)
+	}
 	c.all.mu.Unlock()
 	return c.Conn.Close()
 }
@@ -146,9 +182,16 @@ func countRequests(next http.Handler) http.Handler {
 	})
 }
 
-// Claim counts the connection of a request against the account of a name that the request is authorised for.
+// Claim counts the connection of a request against the account of a name that the request is authorised for. Behind a
+// [Front] it tells that too, so the handler must call it before it responds, and not after it has returned.
 func Claim(r *http.Request, name string) {
+	account := share.Account(name)
 	if c, ok := r.Context().Value(clientKey{}).(*client); ok {
-		c.update(func() { c.account = share.Account(name) })
+		c.claim(account)
+	}
+	if front, ok := r.Context().Value(frontKey{}).(*frontLink); ok {
+		front.tell(account)
 	}
 }
+
+func (c *client) claim(account string) { c.update(func() { c.account = account }) }

@@ -62,7 +62,7 @@ func (s Server) Serve(ctx context.Context, l net.Listener, log *slog.Logger) err
 
 func (s Server) httpServer(log *slog.Logger) *http.Server {
 	return &http.Server{
-		Handler: logPanics(countRequests(s.Handler), log), ConnContext: withClient,
+		Handler: logPanics(countRequests(linkToFront(s.Handler)), log), ConnContext: withClient,
 		ReadHeaderTimeout: s.ReadHeaderTimeout, ReadTimeout: s.ReadTimeout, WriteTimeout: s.WriteTimeout,
 		IdleTimeout: cmp.Or(s.IdleTimeout, time.Minute), MaxHeaderBytes: MaxHeaderBytes,
 		HTTP2:    &http.HTTP2Config{MaxConcurrentStreams: 250},

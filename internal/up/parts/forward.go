@@ -1,7 +1,9 @@
 package parts
 
 import (
+	"context"
 	"crypto/tls"
+	"errors"
 	"io"
 	"log"
 	"net/http"
@@ -9,11 +11,13 @@ import (
 	"net/url"
 	"strings"
 	"time"
+
+	"github.com/moqmesh/moqmesh/internal/service/httpserve"
 )
 
 // Forward passes the requests below a path on to a part on this machine. target takes the place of the path. The part
 // gets the client's address in X-Forwarded-For, whatever the client has put there. If it does not answer, the client
-// gets the status 502 and the text down.
+// gets the status 502 and the text down. If its connection is evicted meanwhile, it gets 503 and the reason.
 func Forward(path string, target *url.URL, down string) http.Handler {
 	return withShortQueues(&httputil.ReverseProxy{
 		Rewrite: func(r *httputil.ProxyRequest) {
@@ -31,8 +35,15 @@ func Forward(path string, target *url.URL, down string) http.Handler {
 			TLSClientConfig: &tls.Config{InsecureSkipVerify: true}, // its certificate is not for a loopback address
 		},
 		FlushInterval: -1, // parts of Low-Latency HLS must not wait in a buffer
-		ErrorHandler: func(w http.ResponseWriter, _ *http.Request, _ error) {
+		ErrorHandler: func(w http.ResponseWriter, r *http.Request, _ error) {
 			w.Header().Set("Retry-After", "1")
+			if cause := context.Cause(r.Context()); errors.Is(cause, httpserve.ErrEvicted) {
+				w.Header().Set("Access-Control-Allow-Origin", "*") // so that a player on another site can read it
+				w.Header().Set("Cache-Control", "no-store")
+				w.Header().Set("Connection", "close")
+				http.Error(w, cause.Error(), http.StatusServiceUnavailable)
+				return
+			}
 			http.Error(w, down, http.StatusBadGateway)
 		},
 		ErrorLog: log.New(io.Discard, "", 0), // it would have a line for each client that leaves early

@@ -17,6 +17,7 @@ import (
 
 	"github.com/moqmesh/moqmesh/cluster/peers"
 	"github.com/moqmesh/moqmesh/internal/certs"
+	"github.com/moqmesh/moqmesh/internal/service/httpserve"
 	"github.com/moqmesh/moqmesh/internal/usage"
 	"github.com/moqmesh/moqmesh/moq"
 	"github.com/moqmesh/moqmesh/moq/transport/qmux"
@@ -152,6 +153,7 @@ func (r *Relay) authorise(w http.ResponseWriter, req *http.Request, path, transp
 	g, err := r.Authorize(req.Context(), asked)
 	decided()
 	if err == nil {
+		httpserve.Claim(req, g.Scope)
 		return g, true
 	}
 	status, code := http.StatusInternalServerError, "error"
