@@ -24,6 +24,7 @@ import (
 	"github.com/moqmesh/moqmesh/control/selection"
 	"github.com/moqmesh/moqmesh/internal/controlapi/tokenid"
 	"github.com/moqmesh/moqmesh/internal/forwarded"
+	"github.com/moqmesh/moqmesh/internal/service/httpserve"
 	"github.com/moqmesh/moqmesh/internal/throttle"
 	"github.com/moqmesh/moqmesh/token"
 )
@@ -100,6 +101,7 @@ func (s gate) admit(called call) func(huma.Context, func(huma.Context)) {
 		r, _ := humago.Unwrap(ctx)
 		c, err := s.identify(r, called)
 		if err == nil && c.scope != "" && who != viewerToken {
+			httpserve.Claim(r, c.scope)
 			err = s.limits.AllowCall(c.scope, called.forToken())
 		}
 		if err == nil {
