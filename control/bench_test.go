@@ -2,7 +2,9 @@ package control
 
 import (
 	"bytes"
+	"database/sql"
 	"encoding/json"
+	"errors"
 	"fmt"
 	"io"
 	"log/slog"
@@ -14,6 +16,7 @@ import (
 	"time"
 
 	"github.com/moqmesh/moqmesh/control/heartbeat"
+	"github.com/moqmesh/moqmesh/control/internal/store"
 )
 
 // bigFleet returns a fleet file with regions of ten nodes.
@@ -98,4 +101,30 @@ func beatOf(node string, seq uint64) []byte {
 		panic(err)
 	}
 	return body
+}
+
+// BenchmarkCreateStream creates streams through the API, in an account that has few or many. Run it with -benchtime 100x: an
+// account has room for 100 more than the larger number.
+func BenchmarkCreateStream(b *testing.B) {
+	for _, existing := range []int{100, store.MaxStreams - 100} {
+		b.Run(fmt.Sprint(existing), func(b *testing.B) {
+			cfg := settings(b)
+			i := startWith(b, cfg, discard)
+			scope, key := i.account()
+			db, err := sql.Open("sqlite", cfg.Store)
+			if err != nil {
+				b.Fatal(err)
+			}
+			defer func() { _ = db.Close() }()
+			_, err = db.Exec(`PRAGMA busy_timeout = 10000; WITH RECURSIVE n (i) AS (SELECT 1 UNION ALL SELECT i + 1 FROM n WHERE i < ?)
+				INSERT INTO streams (id, scope, namespace, public, created_ms) SELECT 'st_' || i, ?, 'shows/' || i, 0, 0 FROM n;
+				UPDATE revisions SET value = value + 1`, existing, scope)
+			if err = errors.Join(err, i.s.docs.Refresh(b.Context())); err != nil || len(i.s.docs.Snapshot().Routes()) != existing {
+				b.Fatal(err, len(i.s.docs.Snapshot().Routes()))
+			}
+			for n := 0; b.Loop(); n++ {
+				i.stream(key, fmt.Sprintf(`{"namespace":"new/%d","record":true,"with_key":true}`, n))
+			}
+		})
+	}
 }

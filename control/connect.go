@@ -87,7 +87,7 @@ func (s agentAPI) meshOf(url string, list []fleet.Peer) meshDocument {
 		doc.Inbound = append(doc.Inbound, peers.Inbound{ID: l.HopID, Capacity: l.Capacity})
 	}
 	if t := s.docs.Snapshot(); t != nil {
-		doc.Protected = t.Protected
+		doc.Protected = t.Protected()
 	}
 	return doc
 }

@@ -17,7 +17,7 @@ func (d desk) Protectable(id string) []web.Stream {
 	if t == nil {
 		return nil
 	}
-	for _, r := range t.Streams {
+	for _, r := range t.Routes() {
 		wanted := r.Stream == id || r.Protected && len(all) < 2*maxShownStreams
 		if wanted && !slices.ContainsFunc(all, func(v web.Stream) bool { return v.ID == r.Stream }) {
 			all = append(all, web.Stream{ID: r.Stream, Scope: r.Scope, Namespace: r.Namespace, Protected: r.Protected})

@@ -18,7 +18,7 @@ func (d desk) Streams(id string) (all []web.Stream) {
 	if t == nil {
 		return nil
 	}
-	for _, r := range t.Streams {
+	for _, r := range t.Routes() {
 		if nodes := sessions[r.Stream]; nodes != nil {
 			all = append(all, web.Stream{ID: r.Stream, Scope: r.Scope, Namespace: r.Namespace, Sessions: nodes, Protected: r.Protected})
 		}

@@ -36,10 +36,10 @@ func (d *streamDesk) SomeStreams() (some []web.Stream, count int) {
 	if known == nil {
 		return nil, 0
 	}
-	for _, r := range known.Streams[:min(len(known.Streams), maxShownStreams)] {
+	for _, r := range known.Routes()[:min(len(known.Routes()), maxShownStreams)] {
 		some = append(some, web.Stream{ID: r.Stream, Scope: r.Scope, Namespace: r.Namespace})
 	}
-	return some, len(known.Streams)
+	return some, len(known.Routes())
 }
 
 // OriginRegions returns the regions to choose from for a new stream; none unless the choice has an effect.

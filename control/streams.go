@@ -72,7 +72,7 @@ func (s streamAPI) showHLSAccess(out *Stream, v store.Stream) {
 
 // exposed tells an operator whether the tokens of another stream open this one somewhere.
 func (s streamAPI) exposed(ctx context.Context, v store.Stream) bool {
-	return callerOf(ctx).scope == "" && s.docs.Snapshot().Nested()[v.ID] != "" && s.enforcers.State(time.Now()).Outdated()
+	return callerOf(ctx).scope == "" && s.enforcers.State(time.Now()).Outdated() && s.docs.Snapshot().Nested()[v.ID] != ""
 }
 
 // ownStream returns a stream if it belongs to the calling account, or an operator calls.

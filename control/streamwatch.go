@@ -258,8 +258,8 @@ func (s *streamWatcher) load(ctx context.Context, sights map[string]*onair.Sight
 // route returns a stream by its id; zero = there is none.
 func (s *streamWatcher) route(id string) store.Route {
 	if known := s.docs.Snapshot(); s.routes == nil || s.routesRev != known.Revisions.Routes {
-		s.routes, s.routesRev = make(map[string]store.Route, len(known.Streams)), known.Revisions.Routes
-		for _, r := range known.Streams {
+		s.routes, s.routesRev = make(map[string]store.Route, len(known.Routes())), known.Revisions.Routes
+		for _, r := range known.Routes() {
 			s.routes[r.Stream] = r
 		}
 	}

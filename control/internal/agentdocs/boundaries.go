@@ -19,28 +19,32 @@ const maxBoundaryBytes = 2 << 20
 
 // boundaries say where the tokens of streams end.
 type boundaries struct {
-	accounts  map[string]token.Account         // without closed tokens
-	nested    map[string]string                // paths of the streams that lie below another, by id
-	handovers map[[2]string]ownership.Handover // by scope and name
-	complete  bool                             // all fit into the scope file
+	accounts map[string]token.Account // without closed tokens
+	nested   map[string]string        // paths of the streams that lie below another, by id
+	complete bool                     // all fit into the scope file
 }
 
-func newBoundaries(streams []store.Route, handovers []ownership.Handover) boundaries {
+// byName indexes handovers by scope and name.
+func byName(handovers []ownership.Handover) map[[2]string]ownership.Handover {
+	index := make(map[[2]string]ownership.Handover, len(handovers))
+	for _, h := range handovers {
+		index[[2]string{h.Scope, h.Namespace}] = h
+	}
+	return index
+}
+
+func newBoundaries(streams []store.Route, handovers map[[2]string]ownership.Handover) boundaries {
 	b := boundaries{accounts: make(map[string]token.Account), nested: make(map[string]string)}
 	exists := make(map[[2]string]bool, len(streams))
 	for _, r := range streams {
 		exists[[2]string{r.Scope, r.Namespace}] = true
-	}
-	b.handovers = make(map[[2]string]ownership.Handover, len(handovers))
-	for _, h := range handovers {
-		b.handovers[[2]string{h.Scope, h.Namespace}] = h
 	}
 	for _, r := range streams {
 		a, nested := b.accounts[r.Scope], liesBelow(exists, r.Scope, r.Namespace)
 		if nested {
 			b.nested[r.Stream] = r.Scope + "/" + r.Namespace
 		}
-		if nested || liesBelow(b.handovers, r.Scope, r.Namespace) { // the handover of a deleted stream ends here too
+		if nested || liesBelow(handovers, r.Scope, r.Namespace) { // the handover of a deleted stream ends here too
 			a.Nested = append(a.Nested, r.Namespace)
 			b.accounts[r.Scope] = a
 		}
@@ -111,9 +115,9 @@ func (t *Snapshot) PredecessorRev(scope, name string) (rev uint64) {
 	if t == nil {
 		return 0
 	}
-	created := t.boundaries.handovers[[2]string{scope, name}].Rev // 0 = long ago
+	created := t.handovers[[2]string{scope, name}].Rev // 0 = long ago
 	for at := range rights.Upward(name) {
-		if closed := t.boundaries.handovers[[2]string{scope, at}].ClosedRev; closed <= created {
+		if closed := t.handovers[[2]string{scope, at}].ClosedRev; closed <= created {
 			rev = max(rev, closed)
 		}
 	}
@@ -125,7 +129,7 @@ func (t *Snapshot) Nested() map[string]string {
 	if t == nil {
 		return nil
 	}
-	return t.boundaries.nested
+	return t.boundaries().nested
 }
 
 // closeDeleted puts one entry first for each deleted stream, which stands for all its tokens. A token that is left out of the
@@ -145,23 +149,24 @@ func closeDeleted(closed []store.Closed, streams map[string]string) []store.Clos
 // maxRestored is how many streams the scope file can name after a restore, in 0.5 MB.
 const maxRestored = 25_000
 
-func recentlyRestored(now time.Time, v store.Shared) bool {
-	age := now.Sub(v.Restored)
+func recentlyRestored(now, restored time.Time) bool {
+	age := now.Sub(restored)
 	return age >= 0 && age <= maxTokenLife
 }
 
-func tooManyRestored(now time.Time, v store.Shared) bool {
-	return recentlyRestored(now, v) && len(v.Routes) > maxRestored
+// tooManyRestored reports whether the scope file should name the streams, and cannot. t may be nil.
+func (t *Snapshot) tooManyRestored(now time.Time) bool {
+	return t != nil && recentlyRestored(now, t.Restored) && len(t.streams()) > maxRestored
 }
 
 // restoreOf names the streams that there are, for as long as tokens from before a restore can be valid; nil = none can, or there
 // are too many.
-func restoreOf(now time.Time, v store.Shared) *token.Restore {
-	if !recentlyRestored(now, v) || tooManyRestored(now, v) {
+func restoreOf(now, restored time.Time, docs *streamDocs) *token.Restore {
+	if !recentlyRestored(now, restored) || len(docs.streams()) > maxRestored {
 		return nil
 	}
-	restore := &token.Restore{At: v.Restored.Unix()}
-	for _, r := range v.Routes {
+	restore := &token.Restore{At: restored.Unix()}
+	for _, r := range docs.streams() {
 		restore.Streams = append(restore.Streams, strings.TrimSuffix(tokenid.New(r.Stream, ""), "."))
 	}
 	slices.Sort(restore.Streams)

@@ -19,12 +19,12 @@ func TestBoundariesFailClosed(t *testing.T) {
 	}
 	streams = append(streams, store.Route{Scope: "small", Namespace: "deleted/child"})
 	at := time.UnixMilli(1000)
-	b := newBoundaries(streams, []ownership.Handover{
+	b := newBoundaries(streams, byName([]ownership.Handover{
 		{Scope: "big", Namespace: "a", At: at},
 		{Scope: "small", Namespace: "a/pending", At: at, Pending: true},
 		{Scope: "small", Namespace: "a/known", At: at},
 		{Scope: "small", Namespace: "deleted", At: at, Pending: true},
-	})
+	}))
 	want := map[string]token.Account{
 		"big": {Exact: true, Held: []string{""}, Handovers: map[string]int64{"": 5000}},
 		"small": {

@@ -25,16 +25,17 @@ type Cache struct {
 	closedShare int
 	tracker     *tracker.Tracker // is given the closed tokens, and the joined and cordoned relays
 
-	reading sync.Mutex                // held while reading, so that an older state cannot replace a newer one
-	reads   atomic.Uint64             // counts the reads that have begun
-	done    uint64                    // number of the last one that succeeded; guarded by reading
-	ready   atomic.Bool               // the store has been read at least once
-	failing atomic.Bool               // the last poll failed
-	failed  atomic.Pointer[time.Time] // last failed poll; nil = never
-	written time.Time                 // last successful write; used only by CheckWrite
-	name    atomic.Pointer[string]    // identity of the store; nil = not known yet
-	now     atomic.Pointer[Snapshot]
-	read    atomic.Pointer[time.Time] // when the last successful read began; nil = never
+	reading   sync.Mutex                // held while reading, so that an older state cannot replace a newer one
+	reads     atomic.Uint64             // counts the reads that have begun
+	done      uint64                    // number of the last one that succeeded; guarded by reading
+	ready     atomic.Bool               // the store has been read at least once
+	failing   atomic.Bool               // the last poll failed
+	truncated atomic.Bool               // at the last poll, something did not fit into the documents
+	failed    atomic.Pointer[time.Time] // last failed poll; nil = never
+	written   time.Time                 // last successful write; used only by CheckWrite
+	name      atomic.Pointer[string]    // identity of the store; nil = not known yet
+	now       atomic.Pointer[Snapshot]
+	read      atomic.Pointer[time.Time] // when the last successful read began; nil = never
 }
 
 // NewCache returns a cache that is empty until Load. rotate is the age at which the signing key is replaced. The scope
@@ -94,8 +95,13 @@ func (c *Cache) CheckWrite(ctx context.Context, now time.Time) error {
 	return nil
 }
 
-// Polled records the result of a poll, and logs when the store fails or works again.
+// Polled records the result of a poll. It logs when the store fails or works again, and when the documents become too long.
 func (c *Cache) Polled(now time.Time, err error) {
+	if known := c.Snapshot(); known != nil {
+		if truncated := known.truncated(); c.truncated.Swap(truncated) != truncated && truncated {
+			c.log.Warn("too many closed tokens or streams for the relays; omitting some of the accounts with the most")
+		}
+	}
 	if err != nil {
 		c.failed.Store(&now)
 	}
@@ -161,7 +167,7 @@ func (c *Cache) update(ctx context.Context) error {
 			return err
 		}
 	}
-	v, err := c.store.SharedSince(ctx, last)
+	v, err := c.store.SharedWithEdits(ctx, last)
 	if err != nil {
 		return err
 	}
@@ -171,10 +177,7 @@ func (c *Cache) update(ctx context.Context) error {
 	}
 	c.tracker.SetJoined(time.Now(), Joined(v.Members))
 	c.now.Store(next)
-	if next.truncated() && (before == nil || !before.truncated()) {
-		c.log.Warn("too many closed tokens or streams for the relays; omitting some of the accounts with the most")
-	}
-	if tooManyRestored(time.Now(), v) && !tooManyRestored(time.Now(), last) {
+	if next.tooManyRestored(time.Now()) && !before.tooManyRestored(time.Now()) {
 		c.log.Warn("too many streams to end the tokens of those that the backup lacks", "cure", "run 'moqmesh-control revoke-keys' once after a restore")
 	}
 	if v.Revisions.Scope != last.Revisions.Scope {

@@ -8,6 +8,12 @@ import (
 // maxProtectedBytes keeps a list of peers below the 1 MiB that relays read, even if JSON escapes every byte.
 const maxProtectedBytes = 150 << 10
 
+// Protected returns the paths of the broadcasts that relays pull over two routes. The list must not be changed.
+func (t *Snapshot) Protected() []string {
+	paths, _ := t.protected()
+	return paths
+}
+
 // protectedPaths returns the paths of protected streams, as many as relays take; all = none was left out. No account can
 // crowd out others.
 func protectedPaths(streams []store.Route) (paths []string, all bool) {

@@ -12,8 +12,8 @@ func (t *Snapshot) StreamsWithoutHLS() map[string]bool { return t.withoutHLS() }
 // former owner's broadcast.
 func (d *streamDocs) publicStreams() map[string]string {
 	all := make(map[string]string)
-	for _, r := range d.Streams {
-		if r.Public && !r.NoHLS && !r.Seats && !r.Turns && !d.boundaries.handovers[[2]string{r.Scope, r.Namespace}].Pending {
+	for _, r := range d.streams() {
+		if r.Public && !r.NoHLS && !r.Seats && !r.Turns && !d.handovers[[2]string{r.Scope, r.Namespace}].Pending {
 			all[token.Join(r.Scope, r.Namespace)] = r.Stream
 		}
 	}

@@ -25,7 +25,7 @@ func (t *Snapshot) RecordingRules(has string, withOwners bool) apitypes.Recordin
 		rules.Owners = t.owners()
 		return rules
 	}
-	for _, r := range t.Streams {
+	for _, r := range t.streams() {
 		if r.Record {
 			rules.Streams = append(rules.Streams, token.Join(r.Scope, r.Namespace))
 		}
@@ -34,8 +34,8 @@ func (t *Snapshot) RecordingRules(has string, withOwners bool) apitypes.Recordin
 }
 
 func (t *Snapshot) owners() *apitypes.Owners {
-	o := &apitypes.Owners{Rev: t.Revisions.Routes, Streams: make(map[string]apitypes.Owner, len(t.Streams)), Handovers: make(map[string]apitypes.Handover)}
-	for _, r := range t.Streams {
+	o := &apitypes.Owners{Rev: t.Revisions.Routes, Streams: make(map[string]apitypes.Owner, len(t.streams())), Handovers: make(map[string]apitypes.Handover)}
+	for _, r := range t.streams() {
 		o.Streams[token.Join(r.Scope, r.Namespace)] = apitypes.Owner{ID: r.Stream, Record: r.Record, Since: r.RecordSince}
 	}
 	for _, h := range t.Handovers {

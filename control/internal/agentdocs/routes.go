@@ -21,32 +21,37 @@ const (
 // usualUpstream is the length of a relay's URL that the warning assumes, in bytes.
 const usualUpstream = 48
 
-// streamDocs are made for each revision of the routes.
+// streamDocs belong to one revision of the routes. Each is made when it is first needed, so that a burst of changes does not
+// have all of them made again for every change.
 type streamDocs struct {
-	Streams   []store.Route // all, also those that relays are not told
-	Protected []string      // paths of the broadcasts that relays pull over two routes
-
-	boundaries boundaries
+	streams    func() []store.Route
+	handovers  map[[2]string]ownership.Handover // by scope and name
+	boundaries func() boundaries
+	protected  func() (paths []string, all bool)
 	namespaces func() map[string]string
 	public     func() map[string]string
 	transcoded func() map[string]string
 	oneViewer  func() map[string]bool // ids of the streams whose seats are for one viewer each
 	withoutHLS func() map[string]bool
-	allStreams bool     // no route and no protected stream was left out
-	routes     sync.Map // upstream -> func() json.RawMessage
+	allStreams func() bool // no route and no protected stream was left out
+	routes     sync.Map    // upstream -> func() json.RawMessage
 }
 
-func newStreamDocs(streams []store.Route, handovers []ownership.Handover) *streamDocs {
-	d := &streamDocs{Streams: streams, boundaries: newBoundaries(streams, handovers)}
+func newStreamDocs(v store.Shared) *streamDocs {
+	d := &streamDocs{streams: sync.OnceValue(v.EditedRoutes), handovers: byName(v.Handovers)}
+	d.boundaries = sync.OnceValue(func() boundaries { return newBoundaries(d.streams(), d.handovers) })
 	d.oneViewer = d.idsOf(func(r store.Route) bool { return r.OneViewer })
 	d.withoutHLS = d.idsOf(func(r store.Route) bool { return r.NoHLS })
-	d.Protected, d.allStreams = protectedPaths(streams)
-	d.allStreams = d.allStreams && len(d.fitting(usualUpstream)) == len(streams)
+	d.protected = sync.OnceValues(func() ([]string, bool) { return protectedPaths(d.streams()) })
+	d.allStreams = sync.OnceValue(func() bool {
+		_, allProtected := d.protected()
+		return allProtected && len(d.fitting(usualUpstream)) == len(d.streams())
+	})
 	d.public = sync.OnceValue(d.publicStreams)
 	d.transcoded = sync.OnceValue(d.transcodedStreams)
 	d.namespaces = sync.OnceValue(func() map[string]string {
-		names := make(map[string]string, len(streams))
-		for _, r := range streams {
+		names := make(map[string]string, len(d.streams()))
+		for _, r := range d.streams() {
 			names[r.Stream] = r.Namespace
 		}
 		return names
@@ -54,11 +59,14 @@ func newStreamDocs(streams []store.Route, handovers []ownership.Handover) *strea
 	return d
 }
 
+// Routes returns all streams by scope and namespace, also those that relays are not told. The list must not be changed.
+func (t *Snapshot) Routes() []store.Route { return t.streams() }
+
 // idsOf returns a function that finds the ids of some streams when it is first called.
 func (d *streamDocs) idsOf(matches func(store.Route) bool) func() map[string]bool {
 	return sync.OnceValue(func() map[string]bool {
 		ids := make(map[string]bool)
-		for _, r := range d.Streams {
+		for _, r := range d.streams() {
 			if matches(r) {
 				ids[r.Stream] = true
 			}
@@ -83,7 +91,7 @@ func scopeOfRoute(r store.Route) string { return r.Scope }
 // fitting returns the routes that fit, for an upstream of a length in JSON.
 func (d *streamDocs) fitting(upstream int) []store.Route {
 	last := ""
-	return fairShare(d.Streams, routeShare, maxRouteBytes, scopeOfRoute, func(r store.Route) int {
+	return fairShare(d.streams(), routeShare, maxRouteBytes, scopeOfRoute, func(r store.Route) int {
 		size := jsonLen(r.Namespace) + upstream + len(":,")
 		if r.Scope != last {
 			last, size = r.Scope, size+jsonLen(r.Scope)+len(":{},")

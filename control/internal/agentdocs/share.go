@@ -4,6 +4,7 @@ import (
 	"cmp"
 	"encoding/json"
 	"slices"
+	"strings"
 )
 
 // fairShare returns the entries that fit into room, and of which those of one account fit into share. The next entry is
@@ -35,6 +36,9 @@ func fairShare[T any](all []T, share, room int, scopeOf func(T) string, sizeOf f
 
 // jsonLen returns the length of a text in JSON, where a byte can take six.
 func jsonLen(s string) int {
+	if !strings.ContainsFunc(s, func(r rune) bool { return r < ' ' || r > '~' || strings.ContainsRune(`"\<>&`, r) }) {
+		return len(s) + len(`""`)
+	}
 	b, _ := json.Marshal(s) // every string can be encoded
 	return len(b)
 }

@@ -36,7 +36,9 @@ type accountDocs struct {
 }
 
 // truncated reports whether something did not fit into the documents.
-func (t *Snapshot) truncated() bool { return !t.allClosed || !t.allStreams || !t.boundaries.complete }
+func (t *Snapshot) truncated() bool {
+	return !t.allClosed || !t.allStreams() || !t.boundaries().complete
+}
 
 // newSnapshot creates the documents for agents, except those of before that have not changed; before may be nil. The
 // scope file names up to closedShare closed tokens of each account, in the order of [store.Store.SharedSince].
@@ -46,7 +48,7 @@ func newSnapshot(v store.Shared, before *Snapshot, closedShare int) (t *Snapshot
 	if before != nil && before.Revisions.Routes == v.Revisions.Routes {
 		t.streamDocs = before.streamDocs
 	} else {
-		t.streamDocs = newStreamDocs(v.Routes, v.Handovers)
+		t.streamDocs = newStreamDocs(v)
 	}
 	if before != nil && before.Revisions.Scope == v.Revisions.Scope {
 		t.accountDocs = before.accountDocs
@@ -57,7 +59,7 @@ func newSnapshot(v store.Shared, before *Snapshot, closedShare int) (t *Snapshot
 }
 
 func newAccountDocs(v store.Shared, streams *streamDocs, closedShare int) (*accountDocs, error) {
-	file := &token.ScopeFile{Rev: v.Revisions.Scope, Scopes: make(map[string]token.Account, len(v.Scopes)), Restored: restoreOf(time.Now(), v)}
+	file := &token.ScopeFile{Rev: v.Revisions.Scope, Scopes: make(map[string]token.Account, len(v.Scopes)), Restored: restoreOf(time.Now(), v.Restored, streams)}
 	for _, k := range v.Keys {
 		key, err := token.ParseKey([]byte(k.JWK))
 		if err != nil {
@@ -66,7 +68,7 @@ func newAccountDocs(v store.Shared, streams *streamDocs, closedShare int) (*acco
 		file.Keys = append(file.Keys, key)
 	}
 	for _, scope := range slices.Concat(v.Scopes, v.Suspended) {
-		account := streams.boundaries.accounts[scope]
+		account := streams.boundaries().accounts[scope]
 		account.MaxBroadcasts, account.MaxPublishBPS = v.Sending[scope].Broadcasts, v.Sending[scope].BPS
 		account.Closed = make(map[string]int64)
 		file.Scopes[scope] = account
@@ -152,7 +154,7 @@ func (t *Snapshot) Empty() bool {
 
 // StreamOf finds the stream that a token with some patterns is for.
 func (t *Snapshot) StreamOf(scope string, patterns token.Patterns) (store.Route, bool) {
-	i := slices.IndexFunc(t.Streams, func(r store.Route) bool {
+	i := slices.IndexFunc(t.streams(), func(r store.Route) bool {
 		if r.Scope != scope {
 			return false
 		}
@@ -162,7 +164,7 @@ func (t *Snapshot) StreamOf(scope string, patterns token.Patterns) (store.Route,
 	if i < 0 {
 		return store.Route{}, false
 	}
-	return t.Streams[i], true
+	return t.streams()[i], true
 }
 
 // IsSuspended reports whether an account is suspended.

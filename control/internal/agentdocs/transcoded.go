@@ -7,7 +7,7 @@ func (t *Snapshot) TranscodedStreams() map[string]string { return t.transcoded()
 
 func (d *streamDocs) transcodedStreams() map[string]string {
 	all := make(map[string]string)
-	for _, r := range d.Streams {
+	for _, r := range d.streams() {
 		if r.Transcode {
 			all[token.Join(r.Scope, r.Namespace)] = r.Stream
 		}

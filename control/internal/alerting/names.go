@@ -22,7 +22,7 @@ func Name(all []fleet.Alert, known store.Shared, published map[string]bool) {
 	for _, a := range all {
 		streams[a.Scope] = nil
 	}
-	for _, r := range known.Routes {
+	for _, r := range known.EditedRoutes() {
 		if own, wanted := streams[r.Scope]; wanted {
 			streams[r.Scope] = append(own, r)
 		}

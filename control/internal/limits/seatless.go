@@ -52,7 +52,7 @@ func (l *Limiter) findFull(ctx context.Context, now time.Time, traffic map[strin
 	ctx, cancel := context.WithTimeout(ctx, trafficTimeout)
 	defer cancel()
 	full, judged := make(map[string]bool), make(map[string]bool)
-	for _, r := range known.Streams {
+	for _, r := range known.Routes() {
 		limits, limited := known.Limited[r.Scope]
 		action := quota.Action(limits.OverLimit)
 		if !r.Public || !limited || action == quota.Warn || judged[r.Scope] {

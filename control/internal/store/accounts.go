@@ -167,7 +167,7 @@ func (s accountTables) RemoveAccount(ctx context.Context, now time.Time, scope s
 
 // CountStreams returns how many streams an account has.
 func (s accountTables) CountStreams(ctx context.Context, scope string) (n int64, err error) {
-	err = s.read.QueryRowContext(ctx, `SELECT COUNT(*) FROM streams WHERE scope = $1`, scope).Scan(&n)
+	err = s.read.QueryRowContext(ctx, `SELECT COALESCE(MAX(stream_count), 0) FROM accounts WHERE scope = $1`, scope).Scan(&n)
 	return n, explain("count streams", err)
 }
 

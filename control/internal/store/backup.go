@@ -38,7 +38,7 @@ func tablesOf(schema int64) []string {
 }
 
 // derived lists columns that are not in a backup, because they follow from other rows, are soon set again or only save work.
-var derived = map[string]string{"streams": "taken", "seats": "counted", "waiting": "slow", "closed": "after_rev"}
+var derived = map[string]string{"accounts": "stream_count", "streams": "taken", "seats": "counted", "waiting": "slow", "closed": "after_rev"}
 
 // header is the first line of a backup.
 type header struct {

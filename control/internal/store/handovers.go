@@ -6,9 +6,11 @@ import (
 	"errors"
 	"fmt"
 	"math"
+	"slices"
 	"time"
 
 	"github.com/moqmesh/moqmesh/control/internal/ownership"
+	"github.com/moqmesh/moqmesh/internal/replay/rights"
 )
 
 // archiveWait is how long a handover waits for an archive that has stopped reporting, unless that has recordings of the name.
@@ -20,25 +22,34 @@ func below(path, parent string) string {
 }
 
 // sharesNames reports whether the tokens of a new stream would cover what is another's, or the reverse.
-func sharesNames(ctx context.Context, q querier, scope, namespace string) (shares bool, err error) {
-	const name, path = `CAST($2 AS TEXT)`, `CAST($3 AS TEXT)`
-	related := ` WHERE scope = $1 AND (` + below("namespace", name) + ` OR ` + below(name, "namespace") + `)`
-	err = q.QueryRowContext(ctx, `SELECT EXISTS (SELECT 1 FROM streams`+related+`) OR EXISTS (SELECT 1 FROM handovers`+related+`)
-		OR EXISTS (SELECT 1 FROM recordings WHERE owner = $1 AND `+below("broadcast", path)+`)`, scope, namespace, scope+"/"+namespace).Scan(&shares)
+func (s *database) sharesNames(ctx context.Context, q querier, scope, namespace string) (shares bool, err error) {
+	atOrAbove, names := s.among("namespace", slices.Collect(rights.Upward(namespace)))
+	name := `namespace`
+	if s.postgres {
+		name += ` COLLATE "C"`
+	}
+	// "0" follows "/", so the names below one are a range of an index.
+	related := func(table string) string {
+		return `EXISTS (SELECT 1 FROM ` + table + ` WHERE ` + atOrAbove + ` AND scope = $2) OR
+			EXISTS (SELECT 1 FROM ` + table + ` WHERE scope = $2 AND ` + name + ` > $3 AND ` + name + ` < $4)`
+	}
+	err = q.QueryRowContext(ctx, `SELECT `+related("streams")+` OR `+related("handovers")+`
+		OR EXISTS (SELECT 1 FROM recordings WHERE owner = $2 AND `+below("broadcast", `CAST($5 AS TEXT)`)+`)`,
+		names, scope, namespace+"/", namespace+"0", scope+"/"+namespace).Scan(&shares)
 	return shares, err
 }
 
-// reissue gives the scope file and the streams new revisions.
-func reissue(ctx context.Context, tx *sql.Tx, now time.Time) error {
+// reissue gives the scope file and the streams new revisions. scope and namespace are as for changeRoute.
+func reissue(ctx context.Context, tx *sql.Tx, now time.Time, scope, namespace string) error {
 	if err := bump(ctx, tx, scopeRevision, now); err != nil {
 		return err
 	}
-	return bump(ctx, tx, routesRevision, now)
+	return changeRoute(ctx, tx, now, scope, namespace)
 }
 
 // handOver notes that a name has another owner.
 func handOver(ctx context.Context, tx *sql.Tx, now time.Time, scope, namespace string) error {
-	if err := reissue(ctx, tx, now); err != nil {
+	if err := reissue(ctx, tx, now, scope, namespace); err != nil {
 		return err
 	}
 	r, err := revisions(ctx, tx)
@@ -62,7 +73,7 @@ func handovers(ctx context.Context, q querier) ([]ownership.Handover, error) {
 
 // Reissue makes agents and archives fetch their documents again.
 func (s Inventory) Reissue(ctx context.Context, now time.Time) error {
-	return s.db.change(ctx, "reissue the scope file", func(tx *sql.Tx) error { return reissue(ctx, tx, now) })
+	return s.db.change(ctx, "reissue the scope file", func(tx *sql.Tx) error { return reissue(ctx, tx, now, "", "") })
 }
 
 // SettleHandovers advances the handovers that relays know of, and ends those that archives know of too. scopeRev is the oldest
@@ -91,7 +102,7 @@ func (s Inventory) advance(ctx context.Context, now time.Time, statement, where 
 		return explain("settle handovers", err)
 	}
 	return s.db.change(ctx, "settle handovers", func(tx *sql.Tx) error {
-		if err := reissue(ctx, tx, now); err != nil {
+		if err := reissue(ctx, tx, now, "", ""); err != nil {
 			return err
 		}
 		_, err := tx.ExecContext(ctx, statement+where, args...)

@@ -80,7 +80,7 @@ func (s Inventory) OrderDeletion(ctx context.Context, now time.Time, target, by 
 		if _, err := tx.ExecContext(ctx, `UPDATE archives SET seq = seq`); err != nil {
 			return err
 		}
-		if err := bump(ctx, tx, routesRevision, now); err != nil {
+		if err := changeRoute(ctx, tx, now, "", ""); err != nil {
 			return err
 		}
 		_, err := tx.ExecContext(ctx, `INSERT INTO deletion_orders (target, at_ms, routes_rev, ordered_by) VALUES ($1, $2, (SELECT value FROM revisions WHERE name = $3), $4)

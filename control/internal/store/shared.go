@@ -31,12 +31,12 @@ const (
 // Shared is what all instances tell agents, as of its revisions.
 type Shared struct {
 	Revisions Revisions
-	Keys      []SigningKey      // oldest first
-	Scopes    []string          // of all accounts that are not suspended
-	Suspended []string          // scopes, in order
-	Limited   map[string]Limits // of accounts whose viewers are limited, by scope
-	Closed    []Closed          // ids of tokens that are refused before they expire
-	Routes    []Route
+	Keys      []SigningKey         // oldest first
+	Scopes    []string             // of all accounts that are not suspended
+	Suspended []string             // scopes, in order
+	Limited   map[string]Limits    // of accounts whose viewers are limited, by scope
+	Closed    []Closed             // ids of tokens that are refused before they expire
+	Routes    []Route              // by scope and namespace
 	Cordons   []string             // nodes
 	Names     map[string]string    // of accounts that have one, by scope
 	Retention map[string]Retention // of accounts that have their own, by scope; nil = none has
@@ -44,6 +44,9 @@ type Shared struct {
 	Handovers []ownership.Handover
 	Members   []Member  // in the order in which they joined
 	Restored  time.Time // from a backup; zero = never
+
+	// RouteEdits are the streams that have changed since Routes was made, in the same order. One without an id is deleted.
+	RouteEdits []Route
 
 	Sending           map[string]apitypes.SendLimits // of accounts that have their own, by scope; nil = none has
 	OneViewerAccounts map[string]bool                // the scopes of accounts whose seats are all for one viewer; nil = there is none
@@ -53,22 +56,6 @@ type Shared struct {
 type Closed struct {
 	ID, Scope string
 	Expires   time.Time
-}
-
-// Route is a broadcast that relays may have to pull from their upstream.
-type Route struct {
-	Scope, Namespace string
-	Stream           string    // the stream's id
-	Turns            bool      // the length of a viewer's turn is limited
-	Protected        bool      // relays pull it over two routes
-	Public           bool      // viewers need no key
-	OneViewer        bool      // for each seat, as the stream or its account says
-	Record, Rewind   bool      // see [Stream]
-	RecordSince      time.Time // when Record was last switched on; zero = unknown
-	Seats            bool      // their number is limited
-	Transcode        bool      // see [Stream]
-	Region           string    // see [Stream]
-	NoHLS            bool      // see [Stream.RefusesHLS]
 }
 
 // Revisions returns the current revisions with one small query.
@@ -117,6 +104,14 @@ func (s *Store) Shared(ctx context.Context) (Shared, error) {
 // SharedSince is Shared for a caller that has an earlier result. The parts whose revision is the same are taken from it.
 // Closed has the tokens that expire last first.
 func (s *Store) SharedSince(ctx context.Context, last Shared) (Shared, error) {
+	v, err := s.SharedWithEdits(ctx, last)
+	v.Routes, v.RouteEdits = v.EditedRoutes(), nil
+	return v, err
+}
+
+// SharedWithEdits is SharedSince that leaves recent changes of streams in RouteEdits, so that its cost does not grow with the
+// number of streams.
+func (s *Store) SharedWithEdits(ctx context.Context, last Shared) (Shared, error) {
 	tx, err := s.read.BeginTx(ctx, s.snapshot())
 	if err != nil {
 		return Shared{}, explain("read what is shared", err)
@@ -128,10 +123,7 @@ func (s *Store) SharedSince(ctx context.Context, last Shared) (Shared, error) {
 		err = v.readScopes(ctx, tx, last)
 	}
 	if err == nil && v.Revisions.Routes != last.Revisions.Routes {
-		v.Routes, err = list(ctx, tx, scanRoute, `SELECT scope, namespace, id, turn_ms IS NOT NULL, COALESCE(protected, 0) <> 0, public <> 0,
-			COALESCE(one_viewer, 0) <> 0 OR scope IN (SELECT scope FROM accounts WHERE one_viewer <> 0),
-			COALESCE(recorded, 0) <> 0, COALESCE(rewind, 0) <> 0, recorded_ms, seats, COALESCE(transcoded, 0) <> 0, COALESCE(region, ''), COALESCE(hls_access, '')
-			FROM streams ORDER BY scope, namespace`)
+		err = v.readRoutes(ctx, tx, last.Revisions.Routes)
 		if err == nil {
 			v.Handovers, err = handovers(ctx, tx)
 		}
@@ -220,15 +212,6 @@ func scanClosed(scan func(...any) error) (c Closed, err error) {
 	err = scan(&c.ID, &c.Scope, &expires)
 	c.Expires = fromMs(expires)
 	return c, err
-}
-
-func scanRoute(scan func(...any) error) (r Route, err error) {
-	var since, seats sql.Null[int64]
-	var hlsAccess string
-	err = scan(&r.Scope, &r.Namespace, &r.Stream, &r.Turns, &r.Protected, &r.Public, &r.OneViewer, &r.Record, &r.Rewind, &since, &seats, &r.Transcode, &r.Region, &hlsAccess)
-	r.RecordSince, r.Seats = timeOrZero(since), seats.Valid
-	r.NoHLS = Stream{Seats: pointer(seats), Public: r.Public, HLSAccess: hlsAccess}.RefusesHLS(r.OneViewer)
-	return r, err
 }
 
 // Cordon sets whether a node is closed to new viewers.

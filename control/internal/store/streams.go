@@ -62,7 +62,7 @@ func (s streamTables) AddStreamWithKeys(ctx context.Context, v Stream, keys []St
 				return err
 			}
 		}
-		shared, err := sharesNames(ctx, tx, v.Scope, v.Namespace)
+		shared, err := s.sharesNames(ctx, tx, v.Scope, v.Namespace)
 		if err != nil {
 			return err
 		}
@@ -81,7 +81,7 @@ func (s streamTables) AddStreamWithKeys(ctx context.Context, v Stream, keys []St
 		if shared {
 			return handOver(ctx, tx, v.Created, v.Scope, v.Namespace)
 		}
-		return bump(ctx, tx, routesRevision, v.Created)
+		return changeRoute(ctx, tx, v.Created, v.Scope, v.Namespace)
 	})
 }
 
@@ -94,7 +94,7 @@ func roomForStream(ctx context.Context, tx *sql.Tx, scope string) error {
 	if err != nil {
 		return err
 	}
-	const count = `SELECT COUNT(*) FROM streams WHERE scope = $1`
+	const count = `SELECT stream_count FROM accounts WHERE scope = $1`
 	if a.Streams != nil && *a.Streams < MaxStreams {
 		err = room(ctx, tx, int(*a.Streams), count, scope)
 		if errors.Is(err, ErrTooMany) {
@@ -150,7 +150,7 @@ func (s streamTables) UpdateStream(ctx context.Context, scope, id string, edit f
 		if (was.Turn != nil) != (v.Turn != nil) || was.Protected != v.Protected || was.Public != v.Public || was.OneViewer != v.OneViewer ||
 			was.Record != v.Record || was.Rewind != v.Rewind || was.Transcode != v.Transcode || was.Region != v.Region ||
 			was.HLSAccess != v.HLSAccess || (was.Seats != nil) != (v.Seats != nil) {
-			if err := bump(ctx, tx, routesRevision, time.Now()); err != nil {
+			if err := changeRoute(ctx, tx, time.Now(), scope, was.Namespace); err != nil {
 				return err
 			}
 		}

@@ -19,6 +19,8 @@ var suite = map[string]func(t *testing.T, s *Store){
 	"streams":               testStreams,
 	"stream keys":           testStreamKeys,
 	"account keys":          testAccountKeys,
+	"routes since":          testRoutesSince,
+	"only changed routes":   testOnlyChangedRoutesAreRead,
 	"account limits":        testAccountLimits,
 	"changes":               testChanges,
 	"held":                  testHeld,

@@ -86,6 +86,7 @@ func counted(t *testing.T, s *Store) {
 	var wrong int
 	must(t, s.write.QueryRow(`SELECT
 		(SELECT COUNT(*) FROM streams WHERE taken <> (SELECT COUNT(*) FROM seats WHERE stream = streams.id AND counted = 1)) +
+		(SELECT COUNT(*) FROM accounts WHERE stream_count <> (SELECT COUNT(*) FROM streams WHERE streams.scope = accounts.scope)) +
 		(SELECT COUNT(*) FROM waiting_blocks AS b WHERE waiting <> (SELECT COUNT(*) FROM waiting WHERE stream = b.stream AND place / 100 = b.block)) +
 		(SELECT COUNT(*) FROM waiting AS w WHERE NOT EXISTS (SELECT 1 FROM waiting_blocks AS b WHERE b.stream = w.stream AND b.block = w.place / 100))`).Scan(&wrong))
 	if wrong > 0 {
