@@ -3,6 +3,8 @@ package transcode
 
 import (
 	"context"
+	"os"
+	"runtime/debug"
 
 	"github.com/moqmesh/moqmesh/internal/build"
 	"github.com/moqmesh/moqmesh/internal/config"
@@ -16,7 +18,9 @@ import (
 // Main runs the program moqmesh-transcode, and exits.
 func Main() {
 	proc.RelaxTimers()
-	proc.LimitHeap()
+	if os.Getenv("GOMEMLIMIT") == "" {
+		debug.SetMemoryLimit(server.OwnMemory(proc.Budget())) // the rest is for ffmpeg
+	}
 	service.Main(run)
 }
 

@@ -26,18 +26,19 @@ func TestDocument(t *testing.T) {
 func TestFaults(t *testing.T) {
 	testtool.Find(t, "ffmpeg", "apt install ffmpeg")
 	for option, want := range map[string]string{
-		"--ladder=480":                    `want a size, and a bitrate in k or M, such as "480p:1000k"`,
-		"--cost=0":                        "want 1 to",
-		"--member-id=a":                   "a member needs the URL of the control API",
-		"--ffmpeg=/no/ffmpeg":             "install ffmpeg",
-		"--ffmpeg-encoder=x265":           "Unknown encoder 'x265'",
-		"--ffmpeg-encoder=flv":            "does not make H.264",
-		"--ffmpeg-options=-bf 2":          "makes B-frames",
-		"--ffmpeg-filter=no_such_filter":  "no_such_filter",
-		"--ffmpeg-options=-preset fats":   "--ffmpeg-options: ",
-		"--ffmpeg-allow=fonts":            "want an absolute path",
-		"--ffmpeg-sandbox=maybe":          "auto, require, off",
-		"--connect-token-file=/no/member": "connect.token_file",
+		"--ladder=480":                     `want a size, and a bitrate in k or M, such as "480p:1000k"`,
+		"--cost=0":                         "want 1 to",
+		"--member-id=a":                    "a member needs the URL of the control API",
+		"--ffmpeg=/no/ffmpeg":              "install ffmpeg",
+		"--ffmpeg-encoder=x265":            "Unknown encoder 'x265'",
+		"--ffmpeg-encoder=flv":             "does not make H.264",
+		"--ffmpeg-options=-bf 2":           "makes B-frames",
+		"--ffmpeg-filter=no_such_filter":   "no_such_filter",
+		"--ffmpeg-options=-preset fats":    "--ffmpeg-options: ",
+		"--ffmpeg-allow=fonts":             "want an absolute path",
+		"--ffmpeg-sandbox=maybe":           "auto, require, off",
+		"--limits-ffmpeg-total-memory=1MB": "want at least 32MiB",
+		"--connect-token-file=/no/member":  "connect.token_file",
 	} {
 		var said strings.Builder
 		args := []string{"--connect=unix://" + t.TempDir() + "/relay", "--transcode=**", option}

@@ -40,6 +40,8 @@ type Encoder struct {
 	Output    ffmpeg.Output
 	// Skipped is called for each group of the source that is left out or cut short, from any goroutine.
 	Skipped func()
+	// Measured is called with the memory of the running ffmpeg in bytes, several times a second, from any goroutine.
+	Measured func(bytes int64)
 
 	// Format describes the rendition, without a name.
 	Format container.Track

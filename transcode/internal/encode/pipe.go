@@ -7,6 +7,7 @@ import (
 	"sync"
 	"time"
 
+	"github.com/moqmesh/moqmesh/internal/timing"
 	"github.com/moqmesh/moqmesh/transcode/internal/ffmpeg"
 )
 
@@ -17,6 +18,8 @@ const (
 	maxHeldBack = 32
 	// startTimeout replaces stuckAfter until the first packet. On an overloaded host, loading ffmpeg alone can take longer.
 	startTimeout = 30 * time.Second
+	// measurePeriod is how often the memory of a process is read.
+	measurePeriod = 200 * time.Millisecond
 )
 
 // pipe passes samples through one ffmpeg.
@@ -44,6 +47,13 @@ func (e *Encoder) transcode(ctx context.Context, read func(context.Context) (Sam
 	p := &pipe{process: process, stamps: e.newStamper(), stuck: time.AfterFunc(stuckAfter, func() { fail(errNoMedia) })}
 	p.stuck.Stop()
 	defer p.stuck.Stop()
+	var measuring sync.WaitGroup
+	defer measuring.Wait() // ctx has ended by then
+	measuring.Go(func() {
+		for range timing.Ticks(ctx, measurePeriod) {
+			e.Measured(process.Memory())
+		}
+	})
 	fed := make(chan error, 1)
 	go func() { fed <- p.feed(ctx, read) }()
 	fail(p.drain(emit))

@@ -23,6 +23,7 @@ type Packet struct {
 
 // Process is a running ffmpeg. One goroutine writes to it, and another reads.
 type Process struct {
+	pid    int
 	in     io.WriteCloser
 	unsent []byte
 	out    flvReader
@@ -60,7 +61,7 @@ func (p Program) start(ctx context.Context, args []string, header []byte) (_ *Pr
 		}
 		return io.EOF
 	})
-	return &Process{in: in, unsent: header, out: flvReader{in: bufio.NewReaderSize(out, 32<<10)}, kill: kill, wait: wait}, nil
+	return &Process{pid: cmd.Process.Pid, in: in, unsent: header, out: flvReader{in: bufio.NewReaderSize(out, 32<<10)}, kill: kill, wait: wait}, nil
 }
 
 // environment keeps the variables by which ffmpeg finds libraries and GPUs. Others can hold secrets.

@@ -49,11 +49,20 @@ type FFmpeg struct {
 
 // Limits bound what broadcasts can make the worker use.
 type Limits struct {
-	Broadcasts int          `key:"broadcasts" help:"watched broadcasts that the worker takes at once; 0 = one for each core"`
-	Memory     config.Bytes `key:"ffmpeg_memory" help:"memory of each ffmpeg, on Linux; 0 = no limit"`
+	Broadcasts  int          `key:"broadcasts" help:"watched broadcasts that the worker takes at once, which accounts share; 0 = one for each core"`
+	Memory      config.Bytes `key:"ffmpeg_memory" help:"memory of each ffmpeg, on Linux; 0 = no limit"`
+	TotalMemory config.Bytes `key:"ffmpeg_total_memory" help:"memory of all ffmpeg processes together, which accounts share; 0 = two thirds of the worker's memory"`
 }
 
 func (l Limits) places() int { return cmp.Or(l.Broadcasts, runtime.GOMAXPROCS(0)) }
+
+// encoderMemory returns the bytes for all ffmpeg processes, given those for the whole transcoder.
+func (l Limits) encoderMemory(budget int64) int64 {
+	return cmp.Or(int64(l.TotalMemory), max(budget-OwnMemory(budget), 0))
+}
+
+// OwnMemory returns the part of a transcoder's memory that it keeps for itself and its cache.
+func OwnMemory(budget int64) int64 { return max(budget/3, 32<<20) }
 
 const (
 	// standbyCost is above the cost of any route, so relays that cannot compare publishers' prices also prefer a worker at work.
@@ -95,6 +104,7 @@ func (c Config) Validate() config.Problems {
 	}
 	found.AddIf(c.Limits.Broadcasts < 0, "limits.broadcasts", "want at least 1, or 0")
 	found.AddIf(c.Limits.Memory != 0 && c.Limits.Memory < 128<<20, "limits.ffmpeg_memory", "want at least 128MiB, or 0")
+	found.AddIf(c.Limits.TotalMemory != 0 && c.Limits.TotalMemory < 32<<20, "limits.ffmpeg_total_memory", "want at least 32MiB, or 0")
 	return found
 }
 

@@ -3,6 +3,7 @@ package server
 import (
 	"errors"
 	"log/slog"
+	"time"
 
 	"github.com/moqmesh/moqmesh/internal/controlapi/apitypes"
 	"github.com/moqmesh/moqmesh/internal/controlapi/tokenid"
@@ -29,6 +30,7 @@ func (s *Server) ready() error {
 
 func (s *Server) describe(r *apitypes.ServiceReport) {
 	r.Full = s.worker.Full()
+	r.Shortages = s.shortages.Recent(time.Now())
 	if rules := s.rules.Load(); rules != nil {
 		r.RulesRev = &rules.Rev
 	}

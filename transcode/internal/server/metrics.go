@@ -25,6 +25,11 @@ var Metrics = []struct {
 	{"broadcasts_limit", "Broadcasts that it can take.", func(s *Server) int64 { return int64(s.cfg.Limits.places()) }},
 	{"encoders", "Renditions that are being encoded.", func(s *Server) int64 { return s.worker.Encoders.Load() }},
 	{"refusals_total", "Requests that reached it while it was full.", func(s *Server) int64 { return s.worker.Refused.Load() }},
+	{"evictions_total", "Broadcasts that lost their slot to another account.", func(s *Server) int64 { return s.worker.Evicted.Load() }},
+	{"memory_bytes", "Memory that renditions have reserved for ffmpeg.", func(s *Server) int64 { return s.worker.Reserved() }},
+	{"memory_limit_bytes", "Memory that they can reserve.", func(s *Server) int64 { return s.memory }},
+	{"memory_refusals_total", "Renditions that were left out for lack of memory.", func(s *Server) int64 { return s.worker.RenditionsRefused.Load() }},
+	{"memory_evictions_total", "Renditions that were ended to free memory.", func(s *Server) int64 { return s.worker.RenditionsEvicted.Load() }},
 	{"failures_total", "Times that an encoder failed, or lost its source.", func(s *Server) int64 { return s.worker.Failures.Load() }},
 	{"skipped_groups_total", "Groups that encoders left out or cut short.", func(s *Server) int64 { return s.worker.Skipped.Load() }},
 }

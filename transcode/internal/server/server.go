@@ -6,6 +6,7 @@ import (
 	"log/slog"
 	"sync"
 	"sync/atomic"
+	"time"
 
 	"github.com/moqmesh/moqmesh/internal/controlapi/apitypes"
 	"github.com/moqmesh/moqmesh/internal/proc"
@@ -14,6 +15,7 @@ import (
 	"github.com/moqmesh/moqmesh/internal/service/httpserve"
 	"github.com/moqmesh/moqmesh/internal/service/member"
 	"github.com/moqmesh/moqmesh/internal/service/relaylink"
+	"github.com/moqmesh/moqmesh/internal/share/quota"
 	"github.com/moqmesh/moqmesh/token"
 	"github.com/moqmesh/moqmesh/transcode/internal/ladder"
 	"github.com/moqmesh/moqmesh/transcode/internal/sandbox"
@@ -22,16 +24,18 @@ import (
 
 // Server is the program.
 type Server struct {
-	cfg      Config
-	sandbox  sandbox.Policy // that ffmpeg runs in
-	patterns token.Patterns
-	rules    atomic.Pointer[apitypes.TranscodeRules] // nil = the control API has not answered
-	link     *relaylink.Link
-	usage    *httpgate.Gate
-	worker   *worker.Worker
-	member   *member.Member
-	expiry   expiry.Watch
-	ports    httpserve.Group
+	cfg       Config
+	sandbox   sandbox.Policy // that ffmpeg runs in
+	patterns  token.Patterns
+	rules     atomic.Pointer[apitypes.TranscodeRules] // nil = the control API has not answered
+	link      *relaylink.Link
+	usage     *httpgate.Gate
+	worker    *worker.Worker
+	member    *member.Member
+	expiry    expiry.Watch
+	memory    int64 // bytes for all ffmpeg processes
+	shortages quota.Shortages
+	ports     httpserve.Group
 }
 
 // New reads the files of a valid configuration, tries its encoder, and opens its listener. The caller must call Run.
@@ -45,7 +49,12 @@ func New(ctx context.Context, cfg Config, log *slog.Logger) (_ *Server, err erro
 	s.patterns, _ = token.ParsePatterns(cfg.Broadcasts)
 	steps, _ := ladder.Parse(cfg.Ladder)
 	budget := proc.Budget()
-	if s.link, err = relaylink.New(ctx, cfg.Connect, relaylink.Options{Publishes: true, CacheBytes: budget / 16, CacheCeiling: budget / 6, Log: log}); err != nil {
+	s.memory = cfg.Limits.encoderMemory(budget)
+	s.link, err = relaylink.New(ctx, cfg.Connect, relaylink.Options{
+		Publishes: true, CacheBytes: budget / 16, CacheCeiling: budget / 6, Log: log,
+		CacheFull: func(account string) { s.shortages.Note(time.Now(), "cache", account) },
+	})
+	if err != nil {
 		return nil, err
 	}
 	if cfg.Connect.TokenFile == "" && cfg.Connect.TLS.Cert == "" {
@@ -57,12 +66,12 @@ func New(ctx context.Context, cfg Config, log *slog.Logger) (_ *Server, err erro
 	}
 	s.worker = worker.New(worker.Config{
 		Origin: s.link.Origin, Program: program.Program, Ladder: steps, Cost: cfg.Cost, Places: cfg.Limits.places(),
-		Linger: cfg.Linger, Select: s.selects, Meter: s.meter, Log: log,
+		Memory: s.memory, Linger: cfg.Linger, Select: s.selects, Meter: s.meter, Shortages: &s.shortages, Log: log,
 	})
 	if s.member, err = member.New(ctx, cfg.Member, s.asMember(log)); err != nil {
 		return nil, err
 	}
-	log.Info("transcoder started", "limit", cfg.Limits.places(), "cost", cfg.Cost)
+	log.Info("transcoder started", "limit", cfg.Limits.places(), "bytes", s.memory, "cost", cfg.Cost)
 	s.expiry = expiry.Watch{Log: log, List: s.link.Credentials}
 	monitoring := httpserve.Monitoring(func(context.Context) error { return s.ready() }, append(s.collectors(), s.expiry)...)
 	s.ports, err = httpserve.Listen(ctx, log, httpserve.InternalPort(cfg.InternalListen, monitoring))

@@ -20,8 +20,10 @@ type job struct {
 
 	mu         sync.Mutex // guards what follows, and the tracks of the renditions; taken after worker.mu
 	listing    feed.Listing
+	candidates []*candidate
 	renditions []*rendition
 	published  []byte
+	evictedAt  time.Time // when it last lost a rendition for lack of memory
 }
 
 func newJob(o *offer, catalog *moq.TrackWriter) *job {
@@ -82,30 +84,31 @@ func (j *job) follow(ctx context.Context) {
 	source := j.source
 	j.replaced = stop
 	j.worker.mu.Unlock()
+	launch := j.newLauncher(ctx, source, &running)
+	running.Go(func() {
+		for range timing.Ticks(ctx, admitPeriod) {
+			j.admit(launch)
+		}
+	})
 	err := feed.Source{Broadcast: source}.Listings(ctx, func(l feed.Listing) error {
 		plans, err := planFor(l, j.worker.cfg.Ladder)
 		if err != nil {
 			j.warn("track not transcoded", "reason", err)
 		}
-		j.update(l, plans, func(p plan) *rendition {
-			ctx, stop := context.WithCancel(ctx)
-			r := &rendition{job: j, plan: p, stop: stop, preparing: true}
-			running.Go(func() { r.run(ctx, source) })
-			return r
-		})
+		j.update(l, plans, launch)
 		return nil
 	})
 	if err == nil { // the last version of the catalog stays valid
 		<-ctx.Done()
 	}
-	j.update(feed.Listing{}, nil, nil)
+	j.update(feed.Listing{}, nil, launch)
 	if timing.Sleep(ctx, time.Second) == nil {
 		j.warn("the source's catalog cannot be read", "err", err)
 	}
 }
 
 // update starts the renditions that are newly planned, and stops those that are not planned any more.
-func (j *job) update(l feed.Listing, plans []plan, start func(plan) *rendition) {
+func (j *job) update(l feed.Listing, plans []plan, launch launcher) {
 	j.mu.Lock()
 	defer j.mu.Unlock()
 	j.listing = l
@@ -116,11 +119,8 @@ func (j *job) update(l feed.Listing, plans []plan, start func(plan) *rendition) 
 		r.stop()
 		return true
 	})
-	for _, p := range plans {
-		if !slices.ContainsFunc(j.renditions, func(r *rendition) bool { return r.plan.same(p) }) {
-			j.renditions = append(j.renditions, start(p))
-		}
-	}
+	j.candidates = candidatesFor(plans, j.candidates)
+	j.admitLocked(launch)
 	j.publishLocked()
 }
 

@@ -3,6 +3,7 @@ package worker
 import (
 	"context"
 	"sync/atomic"
+	"time"
 
 	"github.com/moqmesh/moqmesh/internal/media/catalog"
 	"github.com/moqmesh/moqmesh/internal/transcoded"
@@ -13,27 +14,49 @@ import (
 type offer struct {
 	worker       *Worker
 	path, stream string // of the source
-	withdraw     func()
+	broadcast    *moq.Broadcast
+	announcement *moq.Announcement
 	start        func(*job)
-	versions     atomic.Uint64 // of the catalog, through all jobs
+	stop         context.CancelFunc // ends its job
+	versions     atomic.Uint64      // of the catalog, through all jobs
 
 	// Guarded by worker.mu:
-	source *moq.Broadcast
-	job    *job // nil = the offer is idle
+	source  *moq.Broadcast
+	job     *job   // nil = the offer is idle
+	price   uint64 // as announced
+	evicted bool   // another account has taken its slot
 }
 
-func (w *Worker) announce(ctx context.Context, path, stream string, source *moq.Broadcast) *offer {
+func (w *Worker) announce(ctx context.Context, path, stream string, source *moq.Broadcast, price uint64) *offer {
 	ctx, cancel := context.WithCancel(ctx)
-	o := &offer{worker: w, path: path, stream: stream, source: source}
-	b := moq.NewBroadcast(w.cfg.Origin.Cache(), o)
-	announcement := w.cfg.Origin.PublishAt(transcoded.Path(path), b, w.cfg.Cost)
+	o := &offer{worker: w, path: path, stream: stream, source: source, price: price, stop: cancel}
 	o.start = func(j *job) { w.jobs.Go(func() { j.run(ctx) }) }
-	o.withdraw = func() {
-		announcement.Withdraw()
-		b.Close(moq.ErrUnroutable)
-		cancel()
-	}
+	o.broadcast = moq.NewBroadcast(w.cfg.Origin.Cache(), o)
+	o.announcement = w.cfg.Origin.PublishAt(transcoded.Path(path), o.broadcast, price)
 	return o
+}
+
+// withdrawLocked ends the offer, and tells its subscribers why.
+func (o *offer) withdrawLocked() {
+	reason := moq.ErrUnroutable
+	if o.evicted {
+		reason = moq.ErrEvicted
+	}
+	o.announcement.Withdraw()
+	o.broadcast.Close(reason)
+	o.stop()
+}
+
+// setPriceLocked sets the price of an idle offer. One with a job has the normal price, or relays would move it to the next
+// worker that gets a free slot, and interrupt its viewers.
+func (o *offer) setPriceLocked(price uint64) {
+	if o.job != nil {
+		price = o.worker.cfg.Cost
+	}
+	if price != o.price {
+		o.price = price
+		o.announcement.SetCost(price)
+	}
 }
 
 func (o *offer) setSourceLocked(source *moq.Broadcast) {
@@ -57,17 +80,19 @@ func (o *offer) open(track *moq.TrackWriter) error {
 	switch {
 	case w.offers[o.path] != o:
 		return moq.ErrUnroutable
+	case o.evicted:
+		return moq.ErrEvicted
 	case key.Suffix != "":
 		return moq.ErrNotFound
 	case o.job != nil:
 		return o.job.open(track)
 	case key.Name != catalog.HangTrack:
 		return moq.ErrNotFound
-	case w.Full(): // the request has crossed the withdrawal
+	}
+	if !w.takeSlotLocked(time.Now(), o) { // the request has crossed the withdrawal
 		w.Refused.Add(1)
 		return moq.ErrUnroutable
 	}
-	w.countJobsLocked(1)
 	o.job = newJob(o, track)
 	o.start(o.job)
 	return nil
@@ -76,7 +101,7 @@ func (o *offer) open(track *moq.TrackWriter) error {
 // Fetch has no groups but those that were encoded, which are in the cache.
 func (*offer) Fetch(moq.TrackKey, *moq.GroupWriter, uint64, uint8) (cancel func()) { return nil }
 
-// release frees the place of the job, unless its catalog has just been requested again.
+// release frees the slot of the job, unless its catalog has just been requested again.
 func (o *offer) release(force bool) bool {
 	o.worker.mu.Lock()
 	defer o.worker.mu.Unlock()
@@ -84,6 +109,6 @@ func (o *offer) release(force bool) bool {
 		return false
 	}
 	o.job = nil
-	o.worker.countJobsLocked(-1)
+	o.worker.releaseSlotLocked(time.Now(), o)
 	return true
 }

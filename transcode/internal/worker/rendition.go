@@ -24,9 +24,10 @@ const (
 
 // rendition runs the encoder of one plan while it has subscribers.
 type rendition struct {
-	job  *job
-	plan plan
-	stop context.CancelFunc
+	job      *job
+	plan     plan
+	stop     func()            // ends the rendition, and frees its memory
+	measured func(bytes int64) // takes what its ffmpeg uses
 
 	failures int // in a row
 	failedAt time.Time
@@ -45,10 +46,11 @@ type track struct {
 
 func (r *rendition) run(ctx context.Context, source *moq.Broadcast) {
 	w := r.job.worker
-	e := &encode.Encoder{Program: w.cfg.Program, Broadcast: source, From: r.plan.from, Output: r.plan.output, Skipped: func() {
+	e := &encode.Encoder{Program: w.cfg.Program, Broadcast: source, From: r.plan.from, Output: r.plan.output, Measured: r.measured}
+	e.Skipped = func() {
 		w.Skipped.Add(1)
 		r.job.warn("groups skipped: the encoder is too slow, or the source is late or damaged", "track", r.plan.origin.Name)
-	}}
+	}
 	for err := error(nil); ctx.Err() == nil; r.pause(ctx, err) {
 		if !errors.Is(err, encode.ErrFormatChanged) {
 			if err = e.Prepare(ctx); err != nil {
@@ -64,9 +66,17 @@ func (r *rendition) run(ctx context.Context, source *moq.Broadcast) {
 			<-ctx.Done()
 		}
 		if r.list(nil); t.writer != nil {
-			t.writer.Abort(moq.ErrClosed)
+			t.writer.Abort(endReason(ctx))
 		}
 	}
+}
+
+// endReason is what the subscribers of a rendition are told when its track ends early.
+func endReason(ctx context.Context) error {
+	if errors.Is(context.Cause(ctx), moq.ErrEvicted) {
+		return moq.ErrEvicted
+	}
+	return moq.ErrClosed
 }
 
 // list puts a track into the catalog, or with nil takes the last one out.

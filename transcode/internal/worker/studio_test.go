@@ -18,6 +18,7 @@ import (
 	"github.com/moqmesh/moqmesh/internal/media/cmaf"
 	"github.com/moqmesh/moqmesh/internal/media/container"
 	"github.com/moqmesh/moqmesh/internal/media/hlsindex/feed"
+	"github.com/moqmesh/moqmesh/internal/share/quota"
 	"github.com/moqmesh/moqmesh/internal/test/testproc"
 	"github.com/moqmesh/moqmesh/internal/test/testtool"
 	"github.com/moqmesh/moqmesh/internal/transcoded"
@@ -76,6 +77,7 @@ func newStudio(t *testing.T, change func(*Config)) studio {
 		Origin:  moq.NewOrigin(1, moq.NewCache(0)),
 		Program: ffmpeg.Program{Path: testtool.Find(t, "ffmpeg", "apt install ffmpeg"), Encoder: ffmpeg.DefaultEncoder, Sandbox: hostSandbox()},
 		Ladder:  ladder.Ladder{{Lines: 360, Bitrate: 20_000}, {Lines: 54, Bitrate: 20_000}}, Cost: 1, Places: 1, Linger: time.Minute,
+		Memory: 1 << 30, Shortages: new(quota.Shortages),
 		Select: func(string) (string, bool) { return "", true },
 		Meter:  func(_, _, _ string) func() { return func() {} },
 		Log:    slog.New(slog.NewTextHandler(t.Output(), nil)),
@@ -178,6 +180,7 @@ func (s studio) only(b *moq.Broadcast, not ...string) (track container.Track, li
 type viewer struct {
 	leave func()
 	done  chan struct{}
+	err   error // why the subscription has ended; valid once done is closed
 
 	mu      sync.Mutex
 	samples []encode.Sample
@@ -203,6 +206,7 @@ func (s studio) watch(b *moq.Broadcast, t container.Track) *viewer {
 				v.add(g.Sequence(), f.Payload, samples)
 			}
 		}
+		_, _, v.err = sub.NextGroup(ctx)
 	}()
 	return v
 }

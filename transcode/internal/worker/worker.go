@@ -1,8 +1,9 @@
 // Package worker offers renditions of broadcasts to the relays, and makes those that they ask for.
 //
 // An offer is an announcement at a price, and costs nothing else. The relays agree on one worker for each broadcast, as they do
-// on any standby. A request for an offer's catalog starts a job, which takes one of the worker's places and follows the source's
-// catalog. A subscription to one of the job's renditions starts its encoder.
+// on any standby. A request for an offer's catalog starts a job, which takes one of the worker's slots and follows the source's
+// catalog. Each of the job's renditions reserves memory, and a subscription to it starts its encoder. Accounts share both the
+// slots and the memory by max-min fairness.
 package worker
 
 import (
@@ -12,6 +13,8 @@ import (
 	"sync/atomic"
 	"time"
 
+	"github.com/moqmesh/moqmesh/internal/share"
+	"github.com/moqmesh/moqmesh/internal/share/quota"
 	"github.com/moqmesh/moqmesh/internal/throttle"
 	"github.com/moqmesh/moqmesh/moq"
 	"github.com/moqmesh/moqmesh/transcode/internal/ffmpeg"
@@ -25,18 +28,24 @@ type Config struct {
 	Ladder  ladder.Ladder
 	Cost    uint64        // the price of its offers
 	Places  int           // how many jobs it takes
+	Memory  int64         // bytes for all encoders together
 	Linger  time.Duration // how long a job or an encoder outlasts its last subscriber
 	// Select reports whether a broadcast is transcoded, and for which stream of the control API; "" = for none.
 	Select func(broadcast string) (stream string, ok bool)
 	// Meter is called when an encoder starts, and end when it stops.
 	Meter func(broadcast, stream, rendition string) (end func())
-	Log   *slog.Logger
+	// Shortages is told which accounts have had to give way.
+	Shortages *quota.Shortages
+	Log       *slog.Logger
 }
 
 // Counters say what a worker is doing, and has done.
 type Counters struct {
 	Offers, Jobs, Encoders     atomic.Int64
 	Refused, Failures, Skipped atomic.Int64
+
+	Evicted                              atomic.Int64 // broadcasts that have lost their slot
+	RenditionsRefused, RenditionsEvicted atomic.Int64 // for lack of memory
 }
 
 // Worker is one transcoder of a pool.
@@ -47,15 +56,29 @@ type Worker struct {
 	reviewc  chan struct{} // has a token when all offers need a review
 	jobs     sync.WaitGroup
 	warnings throttle.Lines
+	memory   *memory
 
-	mu     sync.Mutex        // guards the offers, and changes of Jobs
-	offers map[string]*offer // by the path of the source
+	mu            sync.Mutex          // guards what follows, the offers, and changes of Jobs
+	offers        map[string]*offer   // by the path of the source
+	slots         *share.Pool[*offer] // of the offers that have a job
+	evictsFrom    time.Time           // when a full worker begins to offer its slots to other accounts
+	evictionTimer *time.Timer         // asks for a review at that time
 }
 
 // New returns a worker that does nothing until Run.
 func New(cfg Config) *Worker {
-	return &Worker{cfg: cfg, reviewc: make(chan struct{}, 1), offers: make(map[string]*offer), warnings: throttle.Lines{Every: time.Minute}}
+	w := &Worker{
+		cfg: cfg, reviewc: make(chan struct{}, 1), warnings: throttle.Lines{Every: time.Minute},
+		offers: make(map[string]*offer), slots: share.New[*offer](int64(cfg.Places)),
+	}
+	w.memory = newMemory(cfg.Memory, w.Review)
+	w.evictionTimer = time.AfterFunc(evictionDelay, w.Review)
+	w.evictionTimer.Stop()
+	return w
 }
+
+// Reserved returns the bytes of memory that renditions have reserved.
+func (w *Worker) Reserved() int64 { return w.memory.used() }
 
 // Review is called when Select may give other answers.
 func (w *Worker) Review() {
@@ -67,6 +90,7 @@ func (w *Worker) Review() {
 
 // Run works until ctx ends.
 func (w *Worker) Run(ctx context.Context) {
+	defer w.evictionTimer.Stop()
 	defer w.jobs.Wait()
 	watcher := w.cfg.Origin.Watch("", moq.Reader{}) // without hidden names, so without replays and renditions
 	defer watcher.Close()
@@ -102,33 +126,21 @@ func (w *Worker) review(ctx context.Context, path string, source *moq.Broadcast)
 	selected = selected && source != nil
 	w.mu.Lock()
 	defer w.mu.Unlock()
+	price, available := w.priceLocked(time.Now(), path)
 	o := w.offers[path]
-	if o != nil && (!selected || o.stream != stream || o.job == nil && w.Full()) {
-		o.withdraw()
+	if o != nil && (!selected || o.stream != stream || o.evicted || o.job == nil && !available) {
+		o.withdrawLocked()
 		delete(w.offers, path)
 		o = nil
 	}
 	switch {
 	case o != nil:
 		o.setSourceLocked(source)
-	case selected && !w.Full():
-		w.offers[path] = w.announce(ctx, path, stream, source)
+		o.setPriceLocked(price)
+	case selected && available:
+		w.offers[path] = w.announce(ctx, path, stream, source, price)
 	}
 	w.Offers.Store(int64(len(w.offers)))
-}
-
-// Full reports whether all places are taken.
-func (w *Worker) Full() bool { return w.Jobs.Load() >= int64(w.cfg.Places) }
-
-// countJobsLocked takes or frees a place. A full worker withdraws its idle offers, so that relays choose another.
-func (w *Worker) countJobsLocked(more int64) {
-	wasFull := w.Full()
-	if w.Jobs.Add(more); w.Full() != wasFull {
-		w.Review()
-	}
-	if w.Full() {
-		w.warn("", "the worker is full, and takes no more broadcasts", "limit", w.cfg.Places, "cure", "add a worker, or raise limits.broadcasts")
-	}
 }
 
 // warn logs a message at most once a minute for a key.
