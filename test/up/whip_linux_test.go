@@ -3,6 +3,7 @@
 package up
 
 import (
+	"fmt"
 	"io"
 	"net/http"
 	"strings"
@@ -11,6 +12,9 @@ import (
 	"github.com/pion/webrtc/v4"
 
 	"github.com/moqmesh/moqmesh/internal/controlapi"
+	"github.com/moqmesh/moqmesh/internal/test/golden"
+	"github.com/moqmesh/moqmesh/internal/test/testproc"
+	"github.com/moqmesh/moqmesh/internal/test/testsend"
 )
 
 func whipOffer(t *testing.T) string {
@@ -86,4 +90,24 @@ func TestWHIPThroughTheFront(t *testing.T) {
 		})
 		whipRequest(t, http.StatusOK, "DELETE", session.String(), "", http.Header{})
 	}
+}
+
+// An account's own limit reaches the ingest, whose encoders are then told why they are refused.
+func TestAccountLimitReachesTheIngest(t *testing.T) {
+	t.Parallel()
+	m := newUpMachine(t)
+	m.start(t, append([]string{"up"}, m.ports...)...)
+	operator := m.api(strings.TrimSpace(golden.Read(t, m.dir+"/secrets/operator.key")))
+	if err := operator.Account("tn_"+strings.Split(m.AccountKey, "_")[1]).Change(t.Context(), controlapi.Fields{"max_broadcasts": 1}); err != nil {
+		t.Fatal(err)
+	}
+	offer, cost := whipOffer(t), 0
+	testproc.Eventually(t, "a further broadcast is refused", func() error {
+		cost++ // each cost is a broadcast of its own
+		_, err := testsend.Post(t, fmt.Sprint(m.Ingest.WHIP, "?cost=", cost))(offer)
+		if err == nil || !strings.Contains(err.Error(), "429 Too Many Requests: the account is at its limit of broadcasts (1)") {
+			return fmt.Errorf("got %w", err)
+		}
+		return nil
+	})
 }
