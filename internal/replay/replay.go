@@ -7,6 +7,8 @@ package replay
 
 import (
 	"crypto/rand"
+	"crypto/sha256"
+	"encoding/hex"
 	"strings"
 	"time"
 )
@@ -43,6 +45,12 @@ func Prefix(broadcast string) string {
 
 // Path is where a run of a broadcast is published.
 func Path(broadcast, run string) string { return Prefix(broadcast) + "/" + run + suffix }
+
+// RecordingID returns the id of a run at the control API.
+func RecordingID(broadcast, run string) string {
+	sum := sha256.Sum256([]byte(Path(broadcast, run)))
+	return "rc_" + hex.EncodeToString(sum[:12])
+}
 
 // Split undoes Path. ok is false for any other path.
 func Split(path string) (broadcast, run string, ok bool) {

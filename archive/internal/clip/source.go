@@ -8,6 +8,7 @@ import (
 
 	"github.com/moqmesh/moqmesh/archive/internal/store"
 	"github.com/moqmesh/moqmesh/internal/media/timeline"
+	"github.com/moqmesh/moqmesh/internal/replay/position"
 	"github.com/moqmesh/moqmesh/moq"
 )
 
@@ -96,7 +97,7 @@ func (s Source) Extent() (start, end time.Duration) {
 }
 
 // Locate returns a position that is set as the time since the start. It can lie outside the source.
-func (s Source) Locate(ctx context.Context, p Position) (time.Duration, error) {
+func (s Source) Locate(ctx context.Context, p position.Position) (time.Duration, error) {
 	switch _, end := s.Extent(); {
 	case !p.Date.IsZero():
 		return s.locateDate(ctx, p.Date.UnixMilli())

@@ -3,8 +3,6 @@ package inventory
 
 import (
 	"crypto/rand"
-	"crypto/sha256"
-	"encoding/hex"
 	"strings"
 	"time"
 
@@ -35,12 +33,6 @@ func Begin(all []*store.Run) *Epoch {
 	return e
 }
 
-// ID returns the id of a run at the control API.
-func ID(broadcast, run string) string {
-	sum := sha256.Sum256([]byte(replay.Path(broadcast, run)))
-	return "rc_" + hex.EncodeToString(sum[:12])
-}
-
 func isLive(run *store.Run) bool { return !run.Ended() && !run.Provenance().Paused }
 
 func summary(id string, run *store.Run) apitypes.RunSummary {
@@ -67,7 +59,7 @@ func (e *Epoch) Scan(all []*store.Run) {
 
 // Note compares one run.
 func (e *Epoch) Note(run *store.Run) {
-	id := ID(run.Broadcast, run.ID)
+	id := replay.RecordingID(run.Broadcast, run.ID)
 	if e.runs[id] = run; run.Deleted() {
 		e.Gone(id)
 	} else if e.told[id] != summary(id, run) {

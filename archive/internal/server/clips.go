@@ -16,13 +16,14 @@ import (
 
 	"github.com/moqmesh/moqmesh/archive/internal/clip"
 	"github.com/moqmesh/moqmesh/archive/internal/store"
+	"github.com/moqmesh/moqmesh/internal/replay/position"
 	"github.com/moqmesh/moqmesh/internal/service/httpgate"
 )
 
 // clipQuery is the query of a request for a clip.
 type clipQuery struct {
 	url.Values
-	from, to clip.Position
+	from, to position.Position
 	partial  bool
 	download bool
 }
@@ -39,10 +40,10 @@ func parseClipQuery(raw string) (q clipQuery, err error) {
 	if q.Get("run") != "" && q.Get("timeline") != "" {
 		return q, errors.New("want run or timeline, not both")
 	}
-	if q.from, err = clip.ParsePosition(q.Get("from")); err != nil {
+	if q.from, err = position.Parse(q.Get("from")); err != nil {
 		return q, fmt.Errorf("from: %w", err)
 	}
-	if q.to, err = clip.ParsePosition(q.Get("to")); err != nil {
+	if q.to, err = position.Parse(q.Get("to")); err != nil {
 		return q, fmt.Errorf("to: %w", err)
 	}
 	if q.partial, err = strconv.ParseBool(cmp.Or(q.Get("partial"), "0")); err != nil {
@@ -119,8 +120,8 @@ func (q clipQuery) link(source clip.Source, replaced map[string]string) string {
 	return "?" + values.Encode()
 }
 
-// position writes a position in seconds.
-func position(offset time.Duration) string {
+// seconds writes a position in seconds.
+func seconds(offset time.Duration) string {
 	offset = max(offset, 0)
 	return strconv.FormatFloat((offset + time.Microsecond - 1).Truncate(time.Microsecond).Seconds(), 'f', -1, 64)
 }
@@ -160,7 +161,7 @@ func (s *Server) clip(w http.ResponseWriter, r *http.Request) {
 		if source.Single() && !q.Has("later") {
 			source = clip.OfRun(source.Last())
 		}
-		w.Header().Set("Location", q.link(source, map[string]string{"from": position(req.From), "to": position(min(req.To, end))}))
+		w.Header().Set("Location", q.link(source, map[string]string{"from": seconds(req.From), "to": seconds(min(req.To, end))}))
 		w.WriteHeader(http.StatusTemporaryRedirect)
 		return
 	}
@@ -199,9 +200,9 @@ func (s *Server) clip(w http.ResponseWriter, r *http.Request) {
 func (q clipQuery) next(sources []clip.Source, c *clip.Clip) string {
 	switch {
 	case c.Rest > 0 && len(sources) == 1:
-		return q.link(sources[0], map[string]string{"from": position(c.Rest)})
+		return q.link(sources[0], map[string]string{"from": seconds(c.Rest)})
 	case c.Rest > 0:
-		return q.link(sources[0], map[string]string{"from": position(c.Rest), "later": "1"})
+		return q.link(sources[0], map[string]string{"from": seconds(c.Rest), "later": "1"})
 	case len(sources) > 1:
 		return q.link(sources[1], map[string]string{"from": "", "later": "1"})
 	}
@@ -213,7 +214,7 @@ func describeClip(h http.Header, source clip.Source, c *clip.Clip, download bool
 	if download {
 		disposition = "attachment"
 	}
-	run, from, to := c.Run(), position(c.From), position(c.To)
+	run, from, to := c.Run(), seconds(c.From), seconds(c.To)
 	name := fmt.Sprintf("%s-%s-%.0f.mp4", strings.TrimSuffix(path.Base("/"+run.Broadcast), ".hang"), run.ID, max(c.From, 0).Seconds())
 	h.Set("Content-Type", "video/mp4")
 	h.Set("Content-Disposition", mime.FormatMediaType(disposition, map[string]string{"filename": name}))

@@ -10,9 +10,9 @@ import (
 	"sync"
 	"time"
 
-	"github.com/moqmesh/moqmesh/archive/internal/inventory"
 	"github.com/moqmesh/moqmesh/archive/internal/recorder"
 	"github.com/moqmesh/moqmesh/archive/internal/store"
+	"github.com/moqmesh/moqmesh/internal/replay"
 	"github.com/moqmesh/moqmesh/token"
 )
 
@@ -104,7 +104,7 @@ func (n *notes) deleting(now time.Time, runs []*store.Run) {
 	added := make(map[string]deletion)
 	for _, run := range runs {
 		for _, id := range []string{recorder.SourceID(run), ""} {
-			key := inventory.ID(run.Broadcast, id)
+			key := replay.RecordingID(run.Broadcast, id)
 			added[key] = deletion{now, max(added[key].Last, run.Extent().Last, run.Started().UnixMilli())}
 		}
 	}
@@ -124,5 +124,5 @@ func (n *notes) deleting(now time.Time, runs []*store.Run) {
 func (n *notes) deleted(broadcast, id string) time.Time {
 	n.mu.Lock()
 	defer n.mu.Unlock()
-	return n.Deletions[inventory.ID(broadcast, id)].At
+	return n.Deletions[replay.RecordingID(broadcast, id)].At
 }

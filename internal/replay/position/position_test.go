@@ -1,23 +1,23 @@
-package clip
+package position
 
 import (
 	"testing"
 	"time"
 )
 
-func TestParsePosition(t *testing.T) {
+func TestParse(t *testing.T) {
 	date := time.Date(2026, 12, 29, 18, 30, 0, 0, time.UTC)
 	for text, want := range map[string]Position{
 		"90": {Offset: 90 * time.Second}, " 1m30s ": {Offset: 90 * time.Second}, "1:30": {Offset: 90 * time.Second}, "0": {},
 		"1:00:00.25": {Offset: time.Hour + 250*time.Millisecond}, "-5m": {Offset: 5 * time.Minute, FromEnd: true},
 		"2026-12-29T18:30:00Z": {Date: date}, "2026-12-29 18:30": {Date: date}, "2026-12-29T19:30:00+01:00": {Date: date}, "2026-12-29T19:30:00 01:00": {Date: date},
 	} {
-		if got, err := ParsePosition(text); err != nil || !got.Set || got.Offset != want.Offset || got.FromEnd != want.FromEnd || !got.Date.Equal(want.Date) {
+		if got, err := Parse(text); err != nil || !got.Set || got.Offset != want.Offset || got.FromEnd != want.FromEnd || !got.Date.Equal(want.Date) {
 			t.Errorf("%q: %+v, %v", text, got, err)
 		}
 	}
 	for _, text := range []string{"noon", "--5", "NaN", "1e3", "1:2:3:4", "1:", "99999999999999999999", "0001-01-01T00:00:00Z"} {
-		if got, err := ParsePosition(text); err == nil {
+		if got, err := Parse(text); err == nil {
 			t.Errorf("%q: %+v", text, got)
 		}
 	}
