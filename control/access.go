@@ -59,6 +59,9 @@ type caller struct {
 	address  netip.Addr // of a viewer
 }
 
+// anonymous reports whether the caller is neither an account nor an operator.
+func (c caller) anonymous() bool { return c.scope == "" && c.operator.Name == "" }
+
 type callerKey struct{}
 
 func callerOf(ctx context.Context) caller {

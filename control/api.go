@@ -107,6 +107,8 @@ func (s *Server) register(api huma.API) {
 
 	add(s, api, call{method: "GET", path: "/v1/recordings", who: accountCall, name: "list-recordings", summary: "List the recordings of an account or a stream"}, recordings.listRecordings)
 	add(s, api, call{method: "POST", path: "/v1/recordings/{id}/clip", who: accountCall, role: Operate, name: "clip", summary: "Get addresses at which a recording, or a part of it, can be played and downloaded"}, recordings.clip)
+	add(s, api, call{method: "PATCH", path: "/v1/recordings/{id}", who: accountCall, role: Operate, name: "change-recording", summary: "Open a recording to the anonymous viewers of its stream, or close it"}, recordings.changeRecording)
+	add(s, api, call{method: "PATCH", path: "/v1/streams/{id}/recordings", who: accountCall, role: Operate, name: "change-stream-recordings", summary: "Open or close all that a stream has recorded so far"}, recordings.changeOfStream)
 	add(s, api, call{method: "DELETE", path: "/v1/recordings/{id}", who: accountCall, role: Operate, name: "remove-recording", summary: "Have archives delete a recording", status: 202}, recordings.removeRecording)
 	add(s, api, call{method: "DELETE", path: "/v1/streams/{id}/recordings", who: accountCall, role: Operate, name: "remove-stream-recordings", summary: "Have archives delete what a stream has recorded so far", status: 202}, recordings.removeOfStream)
 	add(s, api, call{method: "DELETE", path: "/v1/accounts/{scope}/recordings", who: accountCall, name: "remove-account-recordings", summary: "Have archives delete what an account has recorded so far", status: 202}, recordings.removeOfAccount)
@@ -126,6 +128,7 @@ func (s *Server) register(api huma.API) {
 	add(s, api, call{method: "POST", path: "/v1/tokens/refresh", who: viewerToken, publishers: true, name: "refresh", summary: "Renew the token of a viewer or a publisher", refused: seatLost}, viewers.refresh)
 	add(s, api, call{method: "GET", path: "/v1/tokens", who: ownerKey, name: "list-tokens", summary: "List valid tokens and the relays where they are in use"}, tokens.listTokens)
 	add(s, api, call{method: "DELETE", path: "/v1/tokens/{id}", who: ownerKey, role: Operate, name: "kick", summary: "Close a token, end its sessions on all relays, and end its seat"}, tokens.kick)
+	add(s, api, call{method: "DELETE", path: "/v1/streams/{id}/viewers", who: accountCall, role: Operate, name: "kick-viewers", summary: "Close the tokens of all viewers of a stream, and end their sessions and seats"}, tokens.kickViewers)
 	add(s, api, call{method: "POST", path: "/v1/measurements", who: viewerToken, name: "measure", summary: "Report measured latencies of relays, or stalls"}, s.players.measure)
 
 	add(s, api, call{method: "POST", path: "/v1/fleet/heartbeat", who: meterKey, members: true, name: "heartbeat", summary: "Report the state of a relay and get orders for it",

@@ -91,7 +91,8 @@ func (s signer) sign(t store.Token, v store.Stream) (string, error) {
 		claims.Publish = token.Patterns{below}
 	} else {
 		claims.Subscribe = token.Patterns{below}
-		if recordings, err := rights.Rewind(below); v.Rewind && err == nil { // else the name is too deep to have any
+		rewinds := v.Rewind && (!v.Restricted || !tokenid.Anonymous(t.Subject)) // see rights.WithPublicRecordings
+		if recordings, err := rights.Rewind(below); rewinds && err == nil {     // else the name is too deep to have any
 			claims.Subscribe = append(claims.Subscribe, recordings)
 		}
 	}
@@ -113,7 +114,7 @@ func (s viewerAPI) describe(at selection.Viewer, t store.Token, v store.Stream, 
 
 // seat gives a viewer a seat, or a place in the waiting room.
 func (s viewerAPI) seat(ctx context.Context, at selection.Viewer, v store.Stream, subject string, life lifetime, ticket string) (*seated, error) {
-	t := store.Token{Subject: subject, Issued: life.issued, Expires: life.expires}
+	t := store.Token{Subject: subject, Anonymous: callerOf(ctx).anonymous(), Issued: life.issued, Expires: life.expires}
 	known := s.docs.Snapshot()
 	if known == nil {
 		return nil, errNotReady

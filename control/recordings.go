@@ -3,8 +3,10 @@ package control
 import (
 	"cmp"
 	"context"
+	"errors"
 	"net/http"
 	"strings"
+	"time"
 
 	"github.com/moqmesh/moqmesh/control/internal/agentdocs"
 	"github.com/moqmesh/moqmesh/control/internal/limits"
@@ -89,4 +91,36 @@ func (s recordingAPI) orderDeletion(ctx context.Context, kind, id string) (*dele
 	}
 	s.docs.RefreshNow(ctx)
 	return &deletionOrdered{ordered}, nil
+}
+
+// accessChange opens or closes a recording, or all those of a stream.
+type accessChange struct {
+	ID   string `path:"id" maxLength:"200"`
+	Body struct {
+		Public bool `json:"public" doc:"anybody may watch while the stream is public and has rewind"`
+	}
+}
+
+func (s recordingAPI) changeRecording(ctx context.Context, in *accessChange) (*struct{}, error) {
+	return nil, s.setPublic(ctx, "rc_", in, s.store.Inventory().SetPublic)
+}
+
+func (s recordingAPI) changeOfStream(ctx context.Context, in *accessChange) (*struct{}, error) {
+	return nil, s.setPublic(ctx, "st_", in, s.store.Inventory().SetAllPublic)
+}
+
+func (s recordingAPI) setPublic(ctx context.Context, kind string, in *accessChange, set func(context.Context, time.Time, string, bool) error) error {
+	if _, err := s.ownScope(ctx, kind, in.ID); err != nil {
+		return err
+	}
+	switch err := set(ctx, now(), in.ID, in.Body.Public); {
+	case errors.Is(err, store.ErrStillPrivate):
+		return problem(http.StatusConflict, store.ErrStillPrivate.Error())
+	case errors.Is(err, store.ErrNotFound):
+		return problem(http.StatusNotFound, "only the recordings of a stream that exists can be public")
+	case err != nil:
+		return err
+	}
+	s.docs.RefreshNow(ctx)
+	return nil
 }

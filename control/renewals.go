@@ -103,7 +103,7 @@ func (s viewerAPI) renewOffline(ctx context.Context, t store.Token, failure erro
 	if store.Anonymous(c.claims.Subject) && !r.Public {
 		return v, t, store.ErrEnded
 	}
-	v = store.Stream{ID: r.Stream, Scope: r.Scope, Namespace: r.Namespace, Rewind: r.Rewind, Region: r.Region}
+	v = store.Stream{ID: r.Stream, Scope: r.Scope, Namespace: r.Namespace, Rewind: r.Rewind, Region: r.Region, Restricted: r.Restricted}
 	t.ID, t.Scope, t.Stream, t.Subject = c.tokenID, r.Scope, r.Stream, c.claims.Subject
 	if t.Publisher { // it has no seat whose turn could end
 		s.renewals.add(t.ID, t.Expires)

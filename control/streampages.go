@@ -176,3 +176,17 @@ func (d *streamDesk) RemoveRecording(ctx context.Context, stream, recording stri
 		return err
 	})
 }
+
+// SetRecordingPublic opens a recording to the anonymous viewers of its stream, or closes it.
+func (d *streamDesk) SetRecordingPublic(ctx context.Context, stream, recording string, public bool) error {
+	defer d.setups.forget(stream)
+	in := &accessChange{ID: recording}
+	in.Body.Public = public
+	return d.does(ctx, "change-recording", "recordings/"+recording, func(ctx context.Context) error {
+		if err := json.NewEncoder(callerOf(ctx).request).Encode(in.Body); err != nil { // the details in the audit trail
+			return err
+		}
+		_, err := d.recordings.changeRecording(ctx, in)
+		return err
+	})
+}

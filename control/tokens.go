@@ -181,3 +181,15 @@ func (s tokenAPI) kick(ctx context.Context, in *tokenPath) (*struct{}, error) {
 	s.docs.RefreshNow(ctx)
 	return nil, nil
 }
+
+func (s tokenAPI) kickViewers(ctx context.Context, in *streamPath) (*struct{}, error) {
+	v, err := ownStream(ctx, s.store, in.ID)
+	if err != nil {
+		return nil, err
+	}
+	if err := s.store.KickViewers(ctx, now(), v.Scope, v.ID); err != nil {
+		return nil, err
+	}
+	s.docs.RefreshNow(ctx)
+	return nil, nil
+}

@@ -53,6 +53,9 @@ type Account struct {
 	// and when the new owner can first have a token, in Unix milliseconds; "" stands for all.
 	// Broadcasts that began there earlier must not be served from a cache.
 	Handovers map[string]int64 `json:"handovers,omitempty"`
+	// PublicRecordings has the sorted ids of the only recordings that anonymous viewers of a stream may watch, by the id of
+	// the stream. The key "" stands for all streams that have no entry.
+	PublicRecordings map[string][]string `json:"public_recordings,omitempty"`
 	// MaxBroadcasts is how many broadcasts the account may publish at one relay; nil = the relay's default.
 	MaxBroadcasts *int64 `json:"max_broadcasts,omitempty"`
 	// MaxPublishBPS is how many bits per second its publishers together may send to one relay; nil = no limit.
@@ -98,6 +101,9 @@ func parseScopeFile(data []byte) (*ScopeFile, error) {
 	for _, account := range f.Scopes {
 		slices.Sort(account.Nested)
 		slices.Sort(account.Held)
+		for _, ids := range account.PublicRecordings {
+			slices.Sort(ids)
+		}
 	}
 	for i, object := range in.Keys {
 		k, err := parsePublicJWK(object)

@@ -29,6 +29,7 @@ type setupDesk interface {
 	ViewerToken(ctx context.Context, stream string) (string, error)
 	Clip(ctx context.Context, recording string) (apitypes.Clip, error)
 	RemoveRecording(ctx context.Context, stream, recording string) error
+	SetRecordingPublic(ctx context.Context, stream, recording string, public bool) error
 }
 
 func (o *operator) handleSetup(mux *http.ServeMux) {
@@ -38,6 +39,7 @@ func (o *operator) handleSetup(mux *http.ServeMux) {
 	mux.HandleFunc("POST /operator/watch", form(o.watch))
 	mux.HandleFunc("POST /operator/recording", form(o.showRecording))
 	mux.HandleFunc("POST /operator/remove-recording", form(removal(o.setup.RemoveRecording, "recordings")))
+	mux.HandleFunc("POST /operator/change-recording", form(o.changeRecording))
 }
 
 func (o *operator) addStream(w http.ResponseWriter, r *http.Request) error {
@@ -73,6 +75,12 @@ func removal(remove func(ctx context.Context, stream, id string) error, section 
 		stream := r.PostForm.Get("stream")
 		return redirect(w, "streams?id="+url.QueryEscape(stream)+"#"+section, remove(r.Context(), stream, r.PostForm.Get("item")))
 	}
+}
+
+func (o *operator) changeRecording(w http.ResponseWriter, r *http.Request) error {
+	stream := r.PostForm.Get("stream")
+	err := o.setup.SetRecordingPublic(r.Context(), stream, r.PostForm.Get("item"), r.PostForm.Has("public"))
+	return redirect(w, "streams?id="+url.QueryEscape(stream)+"#recordings", err)
 }
 
 func (o *operator) watch(w http.ResponseWriter, r *http.Request) error {

@@ -45,3 +45,15 @@ func (a *Client) ForgetArchive(ctx context.Context, id string) error {
 func (a *Client) Clip(ctx context.Context, id string, fields Fields) (apitypes.Clip, []byte, error) {
 	return call[apitypes.Clip](ctx, a, http.MethodPost, "/v1/recordings/"+url.PathEscape(id)+"/clip", fields)
 }
+
+// SetRecordingPublic opens a recording to the anonymous viewers of its stream, or closes it.
+func (a *Client) SetRecordingPublic(ctx context.Context, id string, public bool) error {
+	_, err := a.Send(ctx, http.MethodPatch, "/v1/recordings/"+url.PathEscape(id), Fields{"public": public})
+	return err
+}
+
+// SetRecordingsPublic opens or closes all that the stream has recorded so far.
+func (r StreamResource) SetRecordingsPublic(ctx context.Context, public bool) error {
+	_, err := r.api.Send(ctx, http.MethodPatch, r.path+"/recordings", Fields{"public": public})
+	return err
+}

@@ -115,6 +115,11 @@ func (r StreamResource) PublisherToken(ctx context.Context, fields Fields) (apit
 	return call[apitypes.PublisherAnswerBody](ctx, r.api, http.MethodPost, "/v1/tokens/publisher", fields)
 }
 
+// KickViewers closes the tokens of all its viewers.
+func (r StreamResource) KickViewers(ctx context.Context) error {
+	return r.api.do(ctx, http.MethodDelete, r.path+"/viewers")
+}
+
 // Status says whether it is live.
 func (r StreamResource) Status(ctx context.Context) (apitypes.StreamStatus, []byte, error) {
 	return call[apitypes.StreamStatus](ctx, r.api, http.MethodGet, r.path+"/status", nil)

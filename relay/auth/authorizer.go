@@ -135,6 +135,9 @@ func (a *Authorizer) tokenGrant(ctx context.Context, now time.Time, tok, path st
 	if err != nil {
 		return Grant{}, err
 	}
+	if scope != "" && tokenid.Anonymous(claims.Subject) {
+		claims.Scope = rights.WithPublicRecordings(a.cfg.ScopeFile(), claims.Scope, tokenid.Stream(claims.ID))
+	}
 	grant := grantAt
 	if claims.Cluster || a.isClusterToken(tok) {
 		grant = peerGrantAt

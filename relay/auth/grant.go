@@ -4,6 +4,7 @@ import (
 	"strings"
 	"time"
 
+	"github.com/moqmesh/moqmesh/internal/controlapi/tokenid"
 	"github.com/moqmesh/moqmesh/internal/replay"
 	"github.com/moqmesh/moqmesh/internal/replay/rights"
 	"github.com/moqmesh/moqmesh/internal/transcoded"
@@ -29,7 +30,7 @@ type Grant struct {
 	Stream    string         // absolute path of the token's stream, which ends where the scope file has another begin; "" = none
 	Issued    time.Time      // iat of a token that the scope file decided about; zero = none
 
-	// ScopeFile returns the file in force, which has the boundaries of Stream; nil = there are none.
+	// ScopeFile returns the file in force, which has the boundaries of Stream and the public recordings; nil = none applies.
 	ScopeFile func() *token.ScopeFile `json:"-"`
 }
 
@@ -56,13 +57,22 @@ func (g Grant) ClosedBy(file *token.ScopeFile) bool {
 }
 
 func (g Grant) covers(patterns token.Patterns, path string) bool {
-	if g.Stream != "" && g.ScopeFile != nil && !rights.Reaches(g.ScopeFile(), g.Stream, token.Join(g.Root, path)) {
+	if g.ScopeFile != nil && !g.withinScopeFile(token.Join(g.Root, path)) {
 		return false
 	}
 	if g.Peer || g.Rewind {
 		return patterns.Match(path)
 	}
 	return !replay.Within(g.Root) && rights.Allows(patterns, path)
+}
+
+// withinScopeFile reports whether the scope file leaves an absolute path open to the grant.
+func (g Grant) withinScopeFile(path string) bool {
+	file := g.ScopeFile()
+	if tokenid.Anonymous(g.Holder) && rights.Private(file, g.Scope, tokenid.Stream(g.TokenID), path) {
+		return false
+	}
+	return g.Stream == "" || rights.Reaches(file, g.Stream, path)
 }
 
 // replays returns those of the grant's patterns that can cover a replay.

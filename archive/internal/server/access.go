@@ -28,6 +28,11 @@ func (s *Server) authorise(w http.ResponseWriter, r *http.Request) (broadcast st
 		return "", grant, false
 	}
 	grant, err := s.gate.Recordings(r.Context(), httpgate.Token(r), broadcast, id)
+	if err != nil && id == "" {
+		if some, ok := s.gate.SomeRuns(r.Context(), httpgate.Token(r), broadcast); ok {
+			grant, err = some, nil
+		}
+	}
 	if err != nil {
 		s.counts.refused.Add(1)
 		s.gate.Refuse(w, err)
@@ -43,10 +48,13 @@ func (s *Server) readable(grant auth.Grant, broadcast string) []*store.Run {
 }
 
 // mayRead reports whether a run whose path the patterns of a grant cover is open to it. A token of the control API reads what its
-// stream has recorded, even under a name that has passed to another stream, and nothing else.
+// stream has recorded, even under a name that has passed to another stream, and nothing else. An anonymous one reads no private run.
 func (s *Server) mayRead(grant auth.Grant, run *store.Run) bool {
 	if grant.Stream == "" {
 		return true
+	}
+	if s.gate.Hides(grant, run.Broadcast, run.ID) {
+		return false
 	}
 	owner, hasName := run.Provenance().Owner, s.gate.Reaches(grant, replay.Path(run.Broadcast, run.ID))
 	if owner.ID == "" {

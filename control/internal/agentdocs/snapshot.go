@@ -29,15 +29,16 @@ type Snapshot struct {
 
 // accountDocs are made for each revision of the scopes.
 type accountDocs struct {
-	file      *token.ScopeFile // with private keys, in the order of Keys, and suspended accounts, which relays are not told
-	scope     *heartbeat.Document
-	members   map[string]*store.Member // by the hash of their key
-	allClosed bool                     // no closed token was left out
+	file          *token.ScopeFile // with private keys, in the order of Keys, and suspended accounts, which relays are not told
+	scope         *heartbeat.Document
+	members       map[string]*store.Member // by the hash of their key
+	allClosed     bool                     // no closed token was left out
+	allRecordings bool                     // no public recording was left out
 }
 
 // truncated reports whether something did not fit into the documents.
 func (t *Snapshot) truncated() bool {
-	return !t.allClosed || !t.allStreams() || !t.boundaries().complete
+	return !t.allClosed || !t.allRecordings || !t.allStreams() || !t.boundaries().complete
 }
 
 // newSnapshot creates the documents for agents, except those of before that have not changed; before may be nil. The
@@ -67,9 +68,11 @@ func newAccountDocs(v store.Shared, streams *streamDocs, closedShare int) (*acco
 		}
 		file.Keys = append(file.Keys, key)
 	}
+	recordings, allRecordings := publicRecordings(v.Restrictions)
 	for _, scope := range slices.Concat(v.Scopes, v.Suspended) {
 		account := streams.boundaries().accounts[scope]
 		account.MaxBroadcasts, account.MaxPublishBPS = v.Sending[scope].Broadcasts, v.Sending[scope].BPS
+		account.PublicRecordings = recordings[scope]
 		account.Closed = make(map[string]int64)
 		file.Scopes[scope] = account
 	}
@@ -99,7 +102,7 @@ func newAccountDocs(v store.Shared, streams *streamDocs, closedShare int) (*acco
 	if err != nil {
 		return nil, err
 	}
-	return &accountDocs{file, &heartbeat.Document{Rev: v.Revisions.Scope, Content: content}, membersByHash(v.Members), allClosed}, nil
+	return &accountDocs{file, &heartbeat.Document{Rev: v.Revisions.Scope, Content: content}, membersByHash(v.Members), allClosed, allRecordings}, nil
 }
 
 // Written are the revisions of the documents that an agent has written.

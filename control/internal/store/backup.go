@@ -20,6 +20,7 @@ var tables = []string{
 	"usage_sums", "link_sums", "usage_checkpoints", "usage_names", "stream_status", "stream_history",
 	"webhooks", "webhook_events", "limit_notices",
 	"deleted_streams", "deleted_accounts", "handovers", "archives", "recordings", "deletion_orders", "services",
+	"private_periods", "recording_choices",
 	"members", // without their tickets, which a restore would make valid again
 }
 
@@ -28,8 +29,9 @@ var since = map[string]int64{
 	"stream_keys": 7, "account_keys": 8, "changes": 9, "usage_sums": 11, "link_sums": 11, "usage_checkpoints": 11, "usage_names": 11,
 	"stream_status": 15, "stream_history": 15, "webhooks": 16, "webhook_events": 16, "limit_notices": 16,
 	"deleted_streams": 18, "deleted_accounts": 18, "handovers": 18, "archives": 18, "recordings": 18, "deletion_orders": 18,
-	"services": 19,
-	"members":  20,
+	"services":        19,
+	"members":         20,
+	"private_periods": 27, "recording_choices": 27,
 }
 
 // tablesOf returns the tables of a schema.

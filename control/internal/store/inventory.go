@@ -32,6 +32,9 @@ func (s Inventory) Recordings(ctx context.Context, scope, stream, after string, 
 		return r, err
 	}, `SELECT id, archive, CASE WHEN owner = scope THEN '' ELSE owner END, broadcast, run, began_ms, live <> 0, first_ms, last_ms, bytes, ordered_by <> ''
 		FROM recordings WHERE (began_ms, id, archive) > ($1, $2, $3) AND `+where+` ORDER BY began_ms, id, archive LIMIT $4`, args...)
+	if err == nil {
+		err = s.markPublic(ctx, all)
+	}
 	page := apitypes.RecordingPage{Recordings: append([]apitypes.ListedRecording{}, all...)}
 	if len(all) == limit {
 		page.Next = fmt.Sprintf("%d.%s.%s", began, all[limit-1].ID, all[limit-1].Archive)
@@ -39,12 +42,14 @@ func (s Inventory) Recordings(ctx context.Context, scope, stream, after string, 
 	return page, explain("list recordings", err)
 }
 
-// Locate returns the names of a recording and the archives that have it. ErrNotFound: none has, or it is being deleted.
+// Locate returns the names of a recording, whether it is live, and the archives that have it. ErrNotFound: none has, or it is being deleted.
 func (s Inventory) Locate(ctx context.Context, id string) (r apitypes.ListedRecording, archives []string, err error) {
 	archives, err = list(ctx, s.db.read, func(scan func(...any) error) (archive string, err error) {
-		err = scan(&archive, &r.Stream, &r.Broadcast, &r.Run)
+		var live bool
+		err = scan(&archive, &r.Stream, &r.Broadcast, &r.Run, &live)
+		r.Live = r.Live || live
 		return archive, err
-	}, `SELECT archive, CASE WHEN owner = scope THEN '' ELSE owner END, broadcast, run FROM recordings WHERE id = $1 AND ordered_by = ''`, id)
+	}, `SELECT archive, CASE WHEN owner = scope THEN '' ELSE owner END, broadcast, run, live <> 0 FROM recordings WHERE id = $1 AND ordered_by = ''`, id)
 	if err == nil && len(archives) == 0 {
 		err = ErrNotFound
 	}

@@ -104,10 +104,17 @@ func (s Inventory) save(ctx context.Context, tx *sql.Tx, now time.Time, archive 
 	if err != nil {
 		return err
 	}
+	revise, err := s.changesRestrictions(ctx, tx, archive, runs)
+	if err != nil {
+		return err
+	}
 	if err := s.saveRuns(ctx, tx, archive, r.Epoch, runs); err != nil {
 		return err
 	}
-	if err := s.announceReady(ctx, tx, now, archive, ended); err != nil || !r.Complete {
+	if err = s.announceReady(ctx, tx, now, archive, ended); err == nil && revise {
+		err = reviseAccess(ctx, tx, now)
+	}
+	if err != nil || !r.Complete {
 		return err
 	}
 	_, err = tx.ExecContext(ctx, `DELETE FROM recordings WHERE archive = $1 AND epoch <> $2`, archive, r.Epoch)

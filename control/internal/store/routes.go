@@ -23,18 +23,19 @@ type Route struct {
 	Seats            bool      // their number is limited
 	Transcode        bool      // see [Stream]
 	Region           string    // see [Stream]
+	Restricted       bool      // see [Stream]
 	NoHLS            bool      // see [Stream.RefusesHLS]
 }
 
 const selectRoutes = `SELECT scope, namespace, id, turn_ms IS NOT NULL, COALESCE(protected, 0) <> 0, public <> 0,
 	COALESCE(one_viewer, 0) <> 0 OR (SELECT COALESCE(accounts.one_viewer, 0) FROM accounts WHERE accounts.scope = streams.scope) <> 0,
 	COALESCE(recorded, 0) <> 0, COALESCE(rewind, 0) <> 0, recorded_ms, seats, COALESCE(transcoded, 0) <> 0, COALESCE(region, ''),
-	COALESCE(hls_access, '') FROM streams`
+	COALESCE(hls_access, ''), COALESCE(restricted, 0) <> 0 FROM streams`
 
 func scanRoute(scan func(...any) error) (r Route, err error) {
 	var since, seats sql.Null[int64]
 	var hlsAccess string
-	err = scan(&r.Scope, &r.Namespace, &r.Stream, &r.Turns, &r.Protected, &r.Public, &r.OneViewer, &r.Record, &r.Rewind, &since, &seats, &r.Transcode, &r.Region, &hlsAccess)
+	err = scan(&r.Scope, &r.Namespace, &r.Stream, &r.Turns, &r.Protected, &r.Public, &r.OneViewer, &r.Record, &r.Rewind, &since, &seats, &r.Transcode, &r.Region, &hlsAccess, &r.Restricted)
 	r.RecordSince, r.Seats = timeOrZero(since), seats.Valid
 	r.NoHLS = Stream{Seats: pointer(seats), Public: r.Public, HLSAccess: hlsAccess}.RefusesHLS(r.OneViewer)
 	return r, err

@@ -4,8 +4,9 @@ import (
 	"context"
 	"database/sql"
 	"errors"
-	"strings"
 	"time"
+
+	"github.com/moqmesh/moqmesh/internal/controlapi/tokenid"
 )
 
 // Rules for seats and waiting rooms.
@@ -28,10 +29,10 @@ var (
 )
 
 // AnonymousPrefix begins the subjects of viewers who took a seat without a key.
-const AnonymousPrefix = "vw_public_"
+const AnonymousPrefix = tokenid.AnonymousPrefix
 
 // Anonymous reports whether the viewer with a subject took a seat without a key.
-func Anonymous(subject string) bool { return strings.HasPrefix(subject, AnonymousPrefix) }
+func Anonymous(subject string) bool { return tokenid.Anonymous(subject) }
 
 // Place is the result of a request for a seat.
 type Place struct {
@@ -76,7 +77,11 @@ func (s *Store) SeatWithin(ctx context.Context, t Token, ticket string, free Vac
 		}
 		p.Seated = true
 		p.Expires, err = takeSeat(ctx, tx, t, v)
-		return err
+		if err != nil || !t.Anonymous {
+			return err
+		}
+		// The caller has found the stream public, but it may have been closed since.
+		return tx.QueryRowContext(ctx, `SELECT 1 FROM streams WHERE id = $1 AND public <> 0`, t.Stream).Scan(new(int))
 	})
 	return p, joined, err
 }
@@ -266,4 +271,23 @@ func endSeats(ctx context.Context, tx *sql.Tx, now time.Time, all ...seat) error
 		return nil
 	}
 	return bump(ctx, tx, scopeRevision, now)
+}
+
+// KickViewers ends all seats of a stream of a scope, and closes their tokens.
+func (s *Store) KickViewers(ctx context.Context, now time.Time, scope, stream string) error {
+	return s.change(ctx, "end seats", func(tx *sql.Tx) error {
+		if err := lockOwnStream(ctx, tx, scope, stream); err != nil {
+			return err
+		}
+		return endSeatsOf(ctx, tx, now, stream, "")
+	})
+}
+
+// endSeatsOf ends the seats of a locked stream whose subjects begin with a prefix, and closes their tokens.
+func endSeatsOf(ctx context.Context, tx *sql.Tx, now time.Time, stream, prefix string) error {
+	_, err := tx.ExecContext(ctx, `DELETE FROM seats WHERE stream = $1 AND SUBSTR(subject, 1, $2) = $3`, stream, len(prefix), prefix)
+	if err != nil {
+		return err
+	}
+	return closeTokens(ctx, tx, now, `stream = $2 AND SUBSTR(subject, 1, $3) = $4 AND publisher = 0 AND NOT `+isClip, stream, len(prefix), prefix)
 }

@@ -15,17 +15,19 @@ import (
 // Revisions count the changes of what agents are told. They follow the clock, so they increase even when an older
 // backup is restored.
 type Revisions struct {
-	Scope   uint64 // accounts, signing keys, closed token ids, members
-	Routes  uint64 // streams
-	Cordons uint64
+	Scope      uint64 // accounts, signing keys, closed token ids, members
+	Routes     uint64 // streams
+	Cordons    uint64
+	Recordings uint64 // which of them are public; Scope changes with it
 }
 
 type revision string
 
 const (
-	scopeRevision   revision = "scope"
-	routesRevision  revision = "routes"
-	cordonsRevision revision = "cordons"
+	scopeRevision      revision = "scope"
+	routesRevision     revision = "routes"
+	cordonsRevision    revision = "cordons"
+	recordingsRevision revision = "recordings"
 )
 
 // Shared is what all instances tell agents, as of its revisions.
@@ -48,6 +50,7 @@ type Shared struct {
 	// RouteEdits are the streams that have changed since Routes was made, in the same order. One without an id is deleted.
 	RouteEdits []Route
 
+	Restrictions      []Restriction
 	Sending           map[string]apitypes.SendLimits // of accounts that have their own, by scope; nil = none has
 	OneViewerAccounts map[string]bool                // the scopes of accounts whose seats are all for one viewer; nil = there is none
 }
@@ -83,6 +86,8 @@ func revisions(ctx context.Context, q querier) (r Revisions, err error) {
 			r.Routes = value
 		case cordonsRevision:
 			r.Cordons = value
+		case recordingsRevision:
+			r.Recordings = value
 		}
 	}
 	return r, rows.Err()
@@ -121,6 +126,9 @@ func (s *Store) SharedWithEdits(ctx context.Context, last Shared) (Shared, error
 	v.Revisions, err = revisions(ctx, tx)
 	if err == nil && v.Revisions.Scope != last.Revisions.Scope {
 		err = v.readScopes(ctx, tx, last)
+	}
+	if err == nil && (v.Revisions.Recordings != last.Revisions.Recordings || !v.Restored.Equal(last.Restored)) {
+		v.Restrictions, err = s.restrictions(ctx, tx)
 	}
 	if err == nil && v.Revisions.Routes != last.Revisions.Routes {
 		err = v.readRoutes(ctx, tx, last.Revisions.Routes)

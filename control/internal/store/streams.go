@@ -31,6 +31,8 @@ type Stream struct {
 	Transcode bool   // transcoders make renditions of it
 	Region    string // whose origin its publishers use; "" = home
 	HLSAccess string // one of [apitypes.HLSAccesses]; "" = nobody has chosen, so always
+	// Restricted: its anonymous viewers reach only the recordings of a [Restriction]. The store sets it.
+	Restricted bool
 }
 
 // LimitsSeats reports whether HLS would bypass a limit on the stream's viewers: any number of players can share a token there.
@@ -44,7 +46,7 @@ func (v Stream) RefusesHLS(oneViewer bool) bool {
 	return v.HLSAccess == apitypes.HLSNever || v.HLSAccess == apitypes.HLSUnlessLimited && v.LimitsSeats(oneViewer)
 }
 
-const streamColumns = `id, scope, namespace, seats, turn_ms, public, created_ms, protected, one_viewer, recorded, rewind, opens_ms, transcoded, region, hls_access`
+const streamColumns = `id, scope, namespace, seats, turn_ms, public, created_ms, protected, one_viewer, recorded, rewind, opens_ms, transcoded, region, hls_access, restricted`
 
 // AddStream adds a stream. ErrExists: the account has one with this namespace.
 func (s streamTables) AddStream(ctx context.Context, v Stream) error {
@@ -67,9 +69,9 @@ func (s streamTables) AddStreamWithKeys(ctx context.Context, v Stream, keys []St
 			return err
 		}
 		opens := sql.Null[int64]{V: toMs(v.Created.Add(ownership.Settle)), Valid: shared}
-		_, err = tx.ExecContext(ctx, `INSERT INTO streams (`+streamColumns+`, recorded_ms) VALUES ($1, $2, $3, $4, $5, $6, $7, $8, $9, $10, $11, $12, $13, $14, $15, $16)`,
+		_, err = tx.ExecContext(ctx, `INSERT INTO streams (`+streamColumns+`, recorded_ms) VALUES ($1, $2, $3, $4, $5, $6, $7, $8, $9, $10, $11, $12, $13, $14, $15, $16, $17)`,
 			v.ID, v.Scope, v.Namespace, nullable(v.Seats), nullable(milliseconds(v.Turn)), flag(v.Public), toMs(v.Created), flag(v.Protected), flag(v.OneViewer),
-			flag(v.Record), flag(v.Rewind), opens, flag(v.Transcode), v.Region, v.HLSAccess, sql.Null[int64]{V: toMs(v.Created), Valid: v.Record})
+			flag(v.Record), flag(v.Rewind), opens, flag(v.Transcode), v.Region, v.HLSAccess, flag(false), sql.Null[int64]{V: toMs(v.Created), Valid: v.Record})
 		if err != nil {
 			return err
 		}
@@ -126,16 +128,13 @@ func (s streamTables) Streams(ctx context.Context, scope, after string, limit in
 }
 
 // UpdateStream changes a stream with edit and returns the result. Its id, scope, namespace and creation
-// stay. Seats in use keep the turn that they were given.
+// stay. Seats in use keep the turn that they were given, and those of anonymous viewers end when it is made private.
 func (s streamTables) UpdateStream(ctx context.Context, scope, id string, edit func(*Stream)) (v Stream, err error) {
 	err = s.change(ctx, "change stream", func(tx *sql.Tx) error {
 		if err := lockAccount(ctx, tx, scope); err != nil { // for its limits; always before a stream
 			return err
 		}
-		if err := lockStream(ctx, tx, id); err != nil {
-			return err
-		}
-		if v, err = stream(ctx, tx, id); err != nil {
+		if v, err = lockedStream(ctx, tx, id); err != nil {
 			return err
 		}
 		if v.Scope != scope {
@@ -146,6 +145,9 @@ func (s streamTables) UpdateStream(ctx context.Context, scope, id string, edit f
 			if err := roomToTranscode(ctx, tx, scope); err != nil {
 				return err
 			}
+		}
+		if err := s.changeAccess(ctx, tx, time.Now(), was, &v); err != nil {
+			return err
 		}
 		if (was.Turn != nil) != (v.Turn != nil) || was.Protected != v.Protected || was.Public != v.Public || was.OneViewer != v.OneViewer ||
 			was.Record != v.Record || was.Rewind != v.Rewind || was.Transcode != v.Transcode || was.Region != v.Region ||
@@ -160,8 +162,8 @@ func (s streamTables) UpdateStream(ctx context.Context, scope, id string, edit f
 			}
 		}
 		_, err := tx.ExecContext(ctx, `UPDATE streams SET seats = $1, turn_ms = $2, public = $3, protected = $4, one_viewer = $5, recorded = $6, rewind = $7,
-			transcoded = $8, region = $9, hls_access = $10 WHERE id = $11`,
-			nullable(v.Seats), nullable(milliseconds(v.Turn)), flag(v.Public), flag(v.Protected), flag(v.OneViewer), flag(v.Record), flag(v.Rewind), flag(v.Transcode), v.Region, v.HLSAccess, id)
+			transcoded = $8, region = $9, hls_access = $10, restricted = $11 WHERE id = $12`,
+			nullable(v.Seats), nullable(milliseconds(v.Turn)), flag(v.Public), flag(v.Protected), flag(v.OneViewer), flag(v.Record), flag(v.Rewind), flag(v.Transcode), v.Region, v.HLSAccess, flag(v.Restricted), id)
 		return err
 	})
 	return v, err
@@ -199,10 +201,11 @@ func lockStream(ctx context.Context, tx *sql.Tx, id string) error {
 }
 
 func scanStream(scan func(...any) error) (v Stream, err error) {
-	var seats, turn, protected, oneViewer, record, rewind, opens, transcode sql.Null[int64]
+	var seats, turn, protected, oneViewer, record, rewind, opens, transcode, restricted sql.Null[int64]
 	var public, created int64
 	var region, hlsAccess sql.Null[string]
-	err = scan(&v.ID, &v.Scope, &v.Namespace, &seats, &turn, &public, &created, &protected, &oneViewer, &record, &rewind, &opens, &transcode, &region, &hlsAccess)
+	err = scan(&v.ID, &v.Scope, &v.Namespace, &seats, &turn, &public, &created, &protected, &oneViewer, &record, &rewind, &opens, &transcode, &region, &hlsAccess, &restricted)
+	v.Restricted = restricted.V != 0
 	v.Opens, v.Transcode, v.Region, v.HLSAccess = timeOrZero(opens), transcode.V != 0, region.V, hlsAccess.V
 	v.Protected, v.OneViewer, v.Record, v.Rewind = protected.V != 0, oneViewer.V != 0, record.V != 0, rewind.V != 0
 	v.Seats, v.Public, v.Created = pointer(seats), public != 0, fromMs(created)

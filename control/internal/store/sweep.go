@@ -170,6 +170,9 @@ func (s *Store) Prune(ctx context.Context, now, usage time.Time) error {
 		if err := forgetDeletions(ctx, tx, now); err != nil {
 			return err
 		}
+		if err := forgetChoices(ctx, tx, now); err != nil {
+			return err
+		}
 		if err := forgetChanges(ctx, tx, now); err != nil {
 			return err
 		}

@@ -15,9 +15,13 @@ type Token struct {
 	Stream    string
 	Subject   string // seat of a viewer
 	Publisher bool
+	Anonymous bool // its seat needs a public stream; not stored
 	Issued    time.Time
 	Expires   time.Time
 }
+
+// isClip is the SQL condition for the token of a clip, which has no seat.
+const isClip = `(publisher = 0 AND subject = '')`
 
 const tokenColumns = `id, scope, stream, subject, publisher, issued_ms, expires_ms`
 

@@ -80,6 +80,9 @@ func (s *Service) authorizeViewer(r *http.Request, q *request) (grant auth.Grant
 	switch {
 	case q.timeline: // it lists other runs as well
 		grant, err = s.gate.Rewind(r.Context(), q.token, q.broadcast, "")
+		if err != nil && q.run == "" && s.narrowToPublicRun(r.Context(), q) {
+			grant, err = s.gate.Rewind(r.Context(), q.token, q.broadcast, q.run)
+		}
 	case q.recorded:
 		grant, err = s.gate.Rewind(r.Context(), q.token, q.broadcast, q.run)
 	default:
@@ -95,6 +98,22 @@ func (s *Service) authorizeViewer(r *http.Request, q *request) (grant auth.Grant
 		q.stream = cmp.Or(tokenid.Stream(grant.TokenID), grant.Scope)
 	}
 	return grant, err
+}
+
+// narrowToPublicRun turns the request of an anonymous viewer for the newest timeline, which may have private runs, into one for the
+// newest public run. It reports whether there is one.
+func (s *Service) narrowToPublicRun(ctx context.Context, q *request) bool {
+	grant, ok := s.gate.SomeRuns(ctx, q.token, q.broadcast)
+	if !ok {
+		return false
+	}
+	for run := range s.announcedRuns(q.broadcast) {
+		if !s.gate.Hides(grant, q.broadcast, run) {
+			q.run, q.timeline, q.narrowed = run, false, true
+			return true
+		}
+	}
+	return false
 }
 
 // checkOffered refuses the viewers of a stream that gets no HLS. The link to a clip is its owner's own choice.

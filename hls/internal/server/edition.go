@@ -66,7 +66,7 @@ func (s *Service) answerVariants(ctx context.Context, r *run, q request) (respon
 		q.edition, q.finished = last.LastEdition(), last.Ended
 		index.Folder, index.File = fmt.Sprintf("%s~%d/", q.run, q.edition), playlistName(q.finished, 0)
 	} else {
-		if q.timeline {
+		if q.timeline || q.narrowed {
 			q.timeline, index.Folder = false, q.run+"/"
 		}
 		q.edition = max(len(t.Editions(q.run))-1, 0)

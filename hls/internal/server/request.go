@@ -42,6 +42,7 @@ type request struct {
 	part      int           // of a segment: -1
 
 	timeline bool // it is for the recorded timeline that has the run
+	narrowed bool // its URL asks for the newest timeline, and it gets only the run
 	edition  int  // of that timeline, or else of the run
 	finished bool // it is for a playlist of the type VOD
 }

@@ -20,6 +20,8 @@ func recordingMain(ctx context.Context, args []string, std cli.Streams) int {
 	list := []cli.Command{
 		{Name: "list", Summary: "list the recordings of an account or a stream; the default command", Main: recordingListMain},
 		{Name: "clip", Summary: "print the address of a recording as an MP4 file", Main: recordingClipMain},
+		{Name: "open", Summary: "let anybody watch a recording of a public stream", Main: recordingOpenMain},
+		{Name: "close", Summary: "keep a recording from the anonymous viewers of its stream", Main: recordingCloseMain},
 		{Name: "delete", Summary: "delete one recording", Main: recordingDeleteMain},
 		{Name: "delete-stream", Summary: "delete all recordings of a stream", Main: recordingDeleteStreamMain},
 		{Name: "delete-account", Summary: "delete all recordings of an account", Main: recordingDeleteAccountMain},
@@ -57,17 +59,20 @@ func recordingListMain(ctx context.Context, args []string, std cli.Streams) int 
 }
 
 func printListed(out io.Writer, all []apitypes.ListedRecording) error {
-	w := cli.NewTable(out, "RECORDING\tSTREAM\tBROADCAST\tRUN\tSTATE\tSINCE\tLENGTH\tSIZE")
+	w := cli.NewTable(out, "RECORDING\tSTREAM\tBROADCAST\tRUN\tSTATE\tSINCE\tLENGTH\tSIZE\tACCESS")
 	for _, r := range all {
-		state := "ended"
+		state, access := "ended", "private"
+		if r.Public {
+			access = "public"
+		}
 		if r.Deleting {
 			state = "deleting"
 		} else if r.Live {
 			state = "live"
 		}
-		_, _ = fmt.Fprintf(w, "%s\t%s\t%s\t%s\t%s\t%s\t%v\t%s\n", // Flush reports errors
+		_, _ = fmt.Fprintf(w, "%s\t%s\t%s\t%s\t%s\t%s\t%v\t%s\t%s\n", // Flush reports errors
 			text.Printable(r.ID), text.Printable(cmp.Or(r.Stream, "-")), text.Printable(r.Broadcast), text.Printable(r.Run), state,
-			r.First.Format(time.RFC3339), r.Last.Sub(r.First).Round(time.Second), cli.FormatBytes(&r.Bytes))
+			r.First.Format(time.RFC3339), r.Last.Sub(r.First).Round(time.Second), cli.FormatBytes(&r.Bytes), access)
 	}
 	return w.Flush()
 }
@@ -83,6 +88,28 @@ func recordingClipMain(ctx context.Context, args []string, std cli.Streams) int 
 		}
 		_, err = fmt.Fprintln(std.Out, text.Printable(v.URL))
 		return err
+	})
+}
+
+func recordingOpenMain(ctx context.Context, args []string, std cli.Streams) int {
+	return setPublic(ctx, "open", "Lets anybody watch a recording while its stream is public and has rewind.", true, args, std)
+}
+
+func recordingCloseMain(ctx context.Context, args []string, std cli.Streams) int {
+	return setPublic(ctx, "close", "Keeps a recording from the viewers of a public stream who come without a token.", false, args, std)
+}
+
+func setPublic(ctx context.Context, name, about string, public bool, args []string, std cli.Streams) int {
+	c := newStreamCommand("moqmesh recording "+name, "RECORDING|STREAM", about+"\nName the recording (rc_…), or a stream for all that it has recorded so far.\n"+ownKey)
+	return c.run(args, std, 1, func(api *controlapi.Client, rest []string) error {
+		if strings.HasPrefix(rest[0], "rc_") {
+			return api.SetRecordingPublic(ctx, rest[0], public)
+		}
+		id, err := c.idOf(ctx, api, rest[0])
+		if err != nil {
+			return err
+		}
+		return api.Stream(id).SetRecordingsPublic(ctx, public)
 	})
 }
 

@@ -22,6 +22,7 @@ func streamMain(ctx context.Context, args []string, std cli.Streams) int {
 		{Name: "create", Summary: "create a stream", Main: streamCreateMain},
 		{Name: "change", Summary: "change seats, turn or access of a stream", Main: streamChangeMain},
 		{Name: "delete", Summary: "delete a stream and close its tokens", Main: streamDeleteMain},
+		{Name: "kick", Summary: "close the tokens of all viewers of a stream", Main: streamKickMain},
 		{Name: "token", Summary: "print an address and a token for publishing a stream", Main: streamTokenMain},
 		{Name: "keys", Summary: "list the keys with which encoders publish a stream", Main: streamKeysMain},
 		{Name: "add-key", Summary: "create a key for an encoder and print it", Main: streamAddKeyMain},
@@ -175,7 +176,7 @@ func streamCreateMain(ctx context.Context, args []string, std cli.Streams) int {
 }
 
 func streamChangeMain(ctx context.Context, args []string, std cli.Streams) int {
-	c := newStreamCall("change", "STREAM", "Changes only the settings given as flags. Viewers who have a seat keep it.\n")
+	c := newStreamCall("change", "STREAM", "Changes only the settings given as flags. Viewers who have a seat keep it, except\nthose without a token when the stream is made private. Recordings keep their access.\n")
 	body := addStreamFlags(c.flags)
 	return c.one(ctx, args, std, 1, func(stream controlapi.StreamResource, _ []string) error {
 		if len(body) == 0 {
@@ -190,6 +191,11 @@ func streamDeleteMain(ctx context.Context, args []string, std cli.Streams) int {
 	return c.one(ctx, args, std, 1, func(stream controlapi.StreamResource, _ []string) error {
 		return stream.Delete(ctx)
 	})
+}
+
+func streamKickMain(ctx context.Context, args []string, std cli.Streams) int {
+	c := newStreamCall("kick", "STREAM", "Closes the tokens of all viewers of a stream, and ends their sessions and seats.\n")
+	return c.one(ctx, args, std, 1, func(stream controlapi.StreamResource, _ []string) error { return stream.KickViewers(ctx) })
 }
 
 func streamTokenMain(ctx context.Context, args []string, std cli.Streams) int {

@@ -58,6 +58,7 @@ type ListedRecording struct {
 	RunSummary
 	Stream   string `json:"stream,omitempty" doc:"st_…, which may have been deleted; absent = it belongs to the account"`
 	Archive  string `json:"archive" doc:"id of the archive that has it"`
+	Public   bool   `json:"public,omitempty" doc:"anybody may watch it while its stream is public and has rewind"`
 	Deleting bool   `json:"deleting,omitempty" doc:"its deletion was ordered, and the archive has not confirmed that yet"`
 }
 

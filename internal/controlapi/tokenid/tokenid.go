@@ -73,3 +73,9 @@ func Seat(id string) string {
 
 // IsSeat reports whether an id is that of a seat, and not of a token.
 func IsSeat(id string) bool { return strings.HasPrefix(id, seatPrefix) }
+
+// AnonymousPrefix begins the subjects of viewers who took a seat without a key.
+const AnonymousPrefix = "vw_public_"
+
+// Anonymous reports whether the viewer with a subject took a seat without a key.
+func Anonymous(subject string) bool { return strings.HasPrefix(subject, AnonymousPrefix) }

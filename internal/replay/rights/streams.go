@@ -2,6 +2,7 @@ package rights
 
 import (
 	"iter"
+	"maps"
 	"slices"
 	"strings"
 
@@ -52,13 +53,14 @@ func Reaches(file *token.ScopeFile, stream, path string) bool {
 	return !Separated(file, stream, path)
 }
 
-// SameBoundaries reports whether two files treat the streams of an account alike. Either may be nil.
+// SameBoundaries reports whether two files treat the streams of an account and their recordings alike. Either may be nil.
 func SameBoundaries(a, b *token.ScopeFile, scope string) bool {
 	if a == nil || b == nil {
 		return a == b
 	}
 	x, y := a.Scopes[scope], b.Scopes[scope]
-	return x.Exact == y.Exact && slices.Equal(x.Nested, y.Nested) && slices.Equal(x.Held, y.Held)
+	return x.Exact == y.Exact && slices.Equal(x.Nested, y.Nested) && slices.Equal(x.Held, y.Held) &&
+		maps.EqualFunc(x.PublicRecordings, y.PublicRecordings, slices.Equal)
 }
 
 // accountOf returns the account that a path lies below, if any, and where the names of that account begin in the path.

@@ -16,6 +16,7 @@ import (
 	"sync/atomic"
 	"time"
 
+	"github.com/moqmesh/moqmesh/internal/controlapi/tokenid"
 	"github.com/moqmesh/moqmesh/internal/replay"
 	"github.com/moqmesh/moqmesh/internal/replay/rights"
 	"github.com/moqmesh/moqmesh/internal/source"
@@ -205,7 +206,20 @@ func (g *Gate) Recordings(ctx context.Context, jwt, broadcast, run string) (auth
 	return grant, err
 }
 
-// Unbounded returns a grant that covers all that its patterns do.
+// SomeRuns returns what an anonymous viewer's token may read of the runs of a broadcast, relative to their [replay.Prefix]. Such
+// a token can have some of them without having all.
+func (g *Gate) SomeRuns(ctx context.Context, jwt, broadcast string) (grant auth.Grant, ok bool) {
+	grant, err := g.Below(ctx, jwt, replay.Prefix(broadcast))
+	return grant, err == nil && tokenid.Anonymous(grant.Holder)
+}
+
+// Hides reports whether a run is private, and the grant that of an anonymous viewer.
+func (g *Gate) Hides(grant auth.Grant, broadcast, run string) bool {
+	return grant.Scope != "" && tokenid.Anonymous(grant.Holder) &&
+		rights.Private(g.scopes.Get(), grant.Scope, tokenid.Stream(grant.TokenID), replay.Path(broadcast, run))
+}
+
+// Unbounded returns a grant that the boundaries between streams do not limit.
 func Unbounded(grant auth.Grant) auth.Grant {
 	grant.Stream = ""
 	return grant
@@ -217,13 +231,16 @@ func (g *Gate) Reaches(grant auth.Grant, path string) bool {
 }
 
 // Holds reports whether a grant is still valid: its token has not expired or been revoked, its account is not suspended, and its
-// path has not passed to another stream.
+// path has neither passed to another stream nor become private.
 func (g *Gate) Holds(now time.Time, grant auth.Grant) bool {
 	if !grant.Expires.IsZero() && !now.Before(grant.Expires) {
 		return false
 	}
 	if grant.Scope == "" {
 		return true
+	}
+	if broadcast, run, ok := replay.Split(grant.Root); ok && g.Hides(grant, broadcast, run) {
+		return false
 	}
 	return !grant.ClosedBy(g.scopes.Get()) && g.Reaches(grant, grant.Root)
 }

@@ -1,0 +1,265 @@
+package store
+
+import (
+	"context"
+	"database/sql"
+	"errors"
+	"maps"
+	"slices"
+	"time"
+
+	"github.com/moqmesh/moqmesh/control/internal/ownership"
+	"github.com/moqmesh/moqmesh/internal/controlapi/apitypes"
+)
+
+// maxPrivatePeriods limits those of a stream. Beyond it the oldest two are joined, which closes what was recorded between them.
+const maxPrivatePeriods = 1000
+
+// ErrStillPrivate refuses to open a recording that goes on in a private stream.
+var ErrStillPrivate = errors.New("it is still being recorded in private: make the stream public first, or wait for the end")
+
+// Restriction is a public stream whose anonymous viewers reach only some of its recordings.
+type Restriction struct {
+	Scope, Stream string
+	Recordings    []string // their ids, the newest first
+}
+
+// reviseAccess gives the public recordings, and the scope file that lists them, new revisions.
+func reviseAccess(ctx context.Context, tx *sql.Tx, now time.Time) error {
+	if err := bump(ctx, tx, scopeRevision, now); err != nil {
+		return err
+	}
+	return bump(ctx, tx, recordingsRevision, now)
+}
+
+// changeAccess does what follows when a locked stream becomes public or private, or its viewers may no longer rewind. It sets
+// v.Restricted, which the caller saves.
+func (s *database) changeAccess(ctx context.Context, tx *sql.Tx, now time.Time, was Stream, v *Stream) (err error) {
+	switch {
+	case was.Public && !v.Public:
+		err = s.makePrivate(ctx, tx, now, v.ID)
+	case !was.Public && v.Public:
+		v.Restricted, err = true, endPrivatePeriod(ctx, tx, now, v.ID)
+	case v.Public && was.Rewind && !v.Rewind: // anonymous tokens that are still valid have the right
+		v.Restricted = true
+	}
+	if err != nil || !v.Restricted || was.Public == v.Public && was.Rewind == v.Rewind {
+		return err
+	}
+	return reviseAccess(ctx, tx, now)
+}
+
+// makePrivate begins a private period, and sends the anonymous viewers away.
+func (s *database) makePrivate(ctx context.Context, tx *sql.Tx, now time.Time, stream string) error {
+	if s.postgres { // only this lock makes new seats wait, through their foreign key
+		if _, err := tx.ExecContext(ctx, `SELECT 1 FROM streams WHERE id = $1 FOR UPDATE`, stream); err != nil {
+			return err
+		}
+	}
+	if _, err := tx.ExecContext(ctx, `UPDATE streams SET private_ms = $1 WHERE id = $2`, toMs(now), stream); err != nil {
+		return err
+	}
+	return endSeatsOf(ctx, tx, now, stream, AnonymousPrefix)
+}
+
+// endPrivatePeriod saves the time for which a stream has been private.
+func endPrivatePeriod(ctx context.Context, tx *sql.Tx, now time.Time, stream string) error {
+	var since int64
+	if err := tx.QueryRowContext(ctx, `SELECT COALESCE(private_ms, 0) FROM streams WHERE id = $1`, stream).Scan(&since); err != nil {
+		return err
+	}
+	return addPrivatePeriod(ctx, tx, stream, ownership.Period{From: since, Until: max(since+1, toMs(now))})
+}
+
+func addPrivatePeriod(ctx context.Context, tx *sql.Tx, stream string, p ownership.Period) error {
+	_, err := tx.ExecContext(ctx, `INSERT INTO private_periods (stream, from_ms, until_ms) VALUES ($1, $2, $3)
+		ON CONFLICT (stream, from_ms) DO UPDATE SET until_ms = excluded.until_ms WHERE excluded.until_ms > private_periods.until_ms`, stream, p.From, p.Until)
+	if err != nil {
+		return err
+	}
+	err = room(ctx, tx, maxPrivatePeriods+1, `SELECT COUNT(*) FROM private_periods WHERE stream = $1`, stream)
+	if !errors.Is(err, ErrTooMany) {
+		return err
+	}
+	const oldest = `stream = $1 AND from_ms = (SELECT MIN(from_ms) FROM private_periods WHERE stream = $1)`
+	var from int64
+	if err := tx.QueryRowContext(ctx, `DELETE FROM private_periods WHERE `+oldest+` RETURNING from_ms`, stream).Scan(&from); err != nil {
+		return err
+	}
+	_, err = tx.ExecContext(ctx, `UPDATE private_periods SET from_ms = $2 WHERE `+oldest, stream, from)
+	return err
+}
+
+// SetPublic opens or closes one recording to the anonymous viewers of its stream. ErrNotFound: no archive has it, or it belongs
+// to no stream that exists.
+func (s Inventory) SetPublic(ctx context.Context, now time.Time, id string, public bool) error {
+	return s.db.change(ctx, "change recording", func(tx *sql.Tx) error {
+		var owner string
+		var live bool
+		err := tx.QueryRowContext(ctx, `SELECT owner, live <> 0 FROM recordings WHERE id = $1 ORDER BY live DESC LIMIT 1`, id).Scan(&owner, &live)
+		if err != nil {
+			return err
+		}
+		v, err := lockedStream(ctx, tx, owner)
+		if err != nil {
+			return err
+		}
+		if public && live && !v.Public {
+			return ErrStillPrivate
+		}
+		_, err = tx.ExecContext(ctx, `INSERT INTO recording_choices (id, stream, public, at_ms) VALUES ($1, $2, $3, $4)
+			ON CONFLICT (id) DO UPDATE SET public = excluded.public, at_ms = excluded.at_ms`, id, owner, flag(public), toMs(now))
+		if err != nil {
+			return err
+		}
+		return restrict(ctx, tx, now, v, v.Restricted || !public)
+	})
+}
+
+// SetAllPublic opens or closes all that a stream has recorded so far, also what no archive has reported yet.
+func (s Inventory) SetAllPublic(ctx context.Context, now time.Time, stream string, public bool) error {
+	return s.db.change(ctx, "change recordings", func(tx *sql.Tx) error {
+		v, err := lockedStream(ctx, tx, stream)
+		if err != nil {
+			return err
+		}
+		for _, table := range []string{"recording_choices", "private_periods"} {
+			if _, err := tx.ExecContext(ctx, `DELETE FROM `+table+` WHERE stream = $1`, stream); err != nil {
+				return err
+			}
+		}
+		if public { // a private stream's present period begins anew
+			_, err = tx.ExecContext(ctx, `UPDATE streams SET private_ms = $1 WHERE id = $2`, toMs(now), stream)
+		} else {
+			err = addPrivatePeriod(ctx, tx, stream, ownership.Period{Until: toMs(now)})
+		}
+		if err != nil {
+			return err
+		}
+		return restrict(ctx, tx, now, v, !public || v.Restricted && !v.Rewind)
+	})
+}
+
+func lockedStream(ctx context.Context, tx *sql.Tx, id string) (Stream, error) {
+	if err := lockStream(ctx, tx, id); err != nil {
+		return Stream{}, err
+	}
+	return stream(ctx, tx, id)
+}
+
+// restrict saves whether a locked stream is restricted, and has its public recordings listed again.
+func restrict(ctx context.Context, tx *sql.Tx, now time.Time, v Stream, restricted bool) error {
+	if _, err := tx.ExecContext(ctx, `UPDATE streams SET restricted = $1 WHERE id = $2`, flag(restricted), v.ID); err != nil {
+		return err
+	}
+	if err := reviseAccess(ctx, tx, now); err != nil || restricted == v.Restricted {
+		return err
+	}
+	return changeRoute(ctx, tx, now, v.Scope, v.Namespace)
+}
+
+// changesRestrictions reports whether a run of a restricted public stream has begun or ended. Call it before the runs are saved.
+func (s Inventory) changesRestrictions(ctx context.Context, tx *sql.Tx, archive string, runs []apitypes.ReportedRun) (bool, error) {
+	var owners, ids []string
+	for _, run := range runs {
+		owners, ids = append(owners, run.Owner.ID), append(ids, run.ID)
+	}
+	among, arg := s.db.among("id", owners)
+	restricted, err := list(ctx, tx, text, `SELECT id FROM streams WHERE `+among+` AND restricted <> 0 AND public <> 0`, arg)
+	if err != nil || len(restricted) == 0 {
+		return false, err
+	}
+	wasLive := make(map[string]bool)
+	among, arg = s.db.among("id", ids)
+	_, err = list(ctx, tx, func(scan func(...any) error) (id string, err error) {
+		var live bool
+		err = scan(&id, &live)
+		wasLive[id] = live
+		return id, err
+	}, `SELECT id, live <> 0 FROM recordings WHERE `+among+` AND archive = $2`, arg, archive)
+	return slices.ContainsFunc(runs, func(run apitypes.ReportedRun) bool {
+		live, known := wasLive[run.ID]
+		return slices.Contains(restricted, run.Owner.ID) && (!known || live != run.Live)
+	}), err
+}
+
+// restrictions returns those of all public streams.
+func (s *database) restrictions(ctx context.Context, q querier) ([]Restriction, error) {
+	const restricted = `streams.restricted <> 0 AND streams.public <> 0`
+	public, err := s.publicRecordings(ctx, q, restricted+` AND streams.rewind <> 0`)
+	if err != nil {
+		return nil, err
+	}
+	return list(ctx, q, func(scan func(...any) error) (r Restriction, err error) {
+		err = scan(&r.Scope, &r.Stream)
+		r.Recordings = public[r.Stream]
+		return r, err
+	}, `SELECT scope, id FROM streams WHERE `+restricted+` ORDER BY id`)
+}
+
+// publicRecordings returns the ids of the public recordings among those that meet a condition, by stream, the newest first.
+func (s *database) publicRecordings(ctx context.Context, q querier, where string, args ...any) (map[string][]string, error) {
+	type recording struct {
+		id, stream string
+		recorded   ownership.Period
+		choice     *ownership.Choice
+	}
+	private := make(map[string][]ownership.Period)
+	all, err := list(ctx, q, func(scan func(...any) error) (r recording, err error) {
+		var live bool
+		var privateSince, chosen, chosenAt sql.Null[int64]
+		err = scan(&r.id, &r.stream, &r.recorded.From, &r.recorded.Until, &live, &privateSince, &chosen, &chosenAt)
+		if live {
+			r.recorded.Until = ownership.Forever
+		}
+		if chosen.Valid {
+			r.choice = &ownership.Choice{Public: chosen.V != 0, At: chosenAt.V}
+		}
+		private[r.stream] = nil
+		if privateSince.Valid {
+			private[r.stream] = []ownership.Period{{From: privateSince.V, Until: ownership.Forever}}
+		}
+		return r, err
+	}, `SELECT recordings.id, owner, MIN(began_ms), MAX(last_ms), MAX(live) <> 0,
+			MAX(CASE WHEN streams.public = 0 THEN COALESCE(private_ms, 0) END), MAX(recording_choices.public), MAX(at_ms)
+		FROM streams JOIN recordings ON owner = streams.id LEFT JOIN recording_choices ON recording_choices.id = recordings.id
+		WHERE `+where+` GROUP BY recordings.id, owner ORDER BY MIN(began_ms) DESC, recordings.id`, args...)
+	if err != nil || len(all) == 0 {
+		return nil, err
+	}
+	among, arg := s.among("stream", slices.Collect(maps.Keys(private)))
+	_, err = list(ctx, q, func(scan func(...any) error) (stream string, err error) {
+		var p ownership.Period
+		err = scan(&stream, &p.From, &p.Until)
+		private[stream] = append(private[stream], p)
+		return stream, err
+	}, `SELECT stream, from_ms, until_ms FROM private_periods WHERE `+among, arg)
+	public := make(map[string][]string)
+	for _, r := range all {
+		if ownership.IsPublic(r.recorded, r.choice, private[r.stream]) {
+			public[r.stream] = append(public[r.stream], r.id)
+		}
+	}
+	return public, err
+}
+
+// markPublic sets Public in a page of recordings.
+func (s Inventory) markPublic(ctx context.Context, page []apitypes.ListedRecording) error {
+	ids := make([]string, len(page))
+	for i, r := range page {
+		ids[i] = r.ID
+	}
+	among, arg := s.db.among("recordings.id", ids)
+	public, err := s.db.publicRecordings(ctx, s.db.read, among, arg)
+	for i, r := range page {
+		page[i].Public = slices.Contains(public[r.Stream], r.ID)
+	}
+	return err
+}
+
+// forgetChoices drops those about recordings that no archive has, when the audit trail does.
+func forgetChoices(ctx context.Context, tx *sql.Tx, now time.Time) error {
+	_, err := tx.ExecContext(ctx, `DELETE FROM recording_choices WHERE at_ms < $1
+		AND NOT EXISTS (SELECT 1 FROM recordings WHERE recordings.id = recording_choices.id)`, toMs(now.Add(-ChangesKeep)))
+	return err
+}
