@@ -9,14 +9,19 @@ import (
 	"time"
 
 	"github.com/moqmesh/moqmesh/control/internal/access"
+	"github.com/moqmesh/moqmesh/control/internal/store"
 	"github.com/moqmesh/moqmesh/internal/controlapi/apitypes"
 	"github.com/moqmesh/moqmesh/internal/controlapi/tokenid"
 	"github.com/moqmesh/moqmesh/internal/replay"
+	"github.com/moqmesh/moqmesh/internal/replay/position"
 	"github.com/moqmesh/moqmesh/token"
 )
 
 // clipLife is how long the addresses of a clip work by default.
 const clipLife = time.Hour
+
+// clipSubject is the holder of a clip's token, in usage and in lists.
+const clipSubject = "clip"
 
 type clipRequest struct {
 	ID   string    `path:"id" maxLength:"200" doc:"rc_…"`
@@ -42,7 +47,16 @@ func (s recordingAPI) clip(ctx context.Context, in *clipRequest) (*oneClip, erro
 	}
 	about(ctx, "recordings", in.ID)
 	asked, directory := cmp.Or(in.Body, new(clipBody)), s.addresses.directory()
-	jwt, expires, err := s.signClip(scope, r, asked.TTL)
+	span, err := asked.span(now(), r.Live)
+	if err != nil {
+		return nil, err
+	}
+	life, err := requestedLifetime(asked.TTL, 0, clipLife)
+	if err != nil {
+		return nil, err
+	}
+	t := store.Token{ID: clipTokenID(r.Stream, callerOf(ctx)), Scope: scope, Stream: r.Stream, Issued: life.issued, Expires: life.expires}
+	jwt, err := s.signClip(t, r, span)
 	if err != nil {
 		return nil, err
 	}
@@ -55,6 +69,9 @@ func (s recordingAPI) clip(ctx context.Context, in *clipRequest) (*oneClip, erro
 	if address == "" {
 		return nil, problem(http.StatusServiceUnavailable, "the archive of this recording has no public address: the operator has to set its member.id and member.urls")
 	}
+	if err := s.limits.AddClip(ctx, t); err != nil {
+		return nil, err
+	}
 	query := url.Values{"run": {r.Run}, "jwt": {jwt}}
 	for name, value := range map[string]string{"from": asked.From, "to": asked.To} {
 		if value != "" {
@@ -62,34 +79,61 @@ func (s recordingAPI) clip(ctx context.Context, in *clipRequest) (*oneClip, erro
 		}
 	}
 	address += "?" + query.Encode()
-	return &oneClip{apitypes.Clip{
-		URL: address, Download: address + "&download=1", HLS: directory.HLS(replay.Prefix(r.Broadcast)+"/"+r.Run, jwt), ExpiresAt: expires.Unix(),
-	}}, nil
+	out := apitypes.Clip{URL: address, Download: address + "&download=1", TokenID: t.ID, ExpiresAt: t.Expires.Unix()}
+	if span == (position.Range{}) { // a playlist cannot be held to a range
+		out.HLS = directory.HLS(replay.Prefix(r.Broadcast)+"/"+r.Run, jwt)
+	}
+	return &oneClip{out}, nil
 }
 
-// signClip returns a token that reads one recording and nothing else. It is not stored: it has no seat, and cannot be renewed.
-func (s recordingAPI) signClip(scope string, r apitypes.ListedRecording, ttl int64) (jwt string, expires time.Time, err error) {
+// span returns the range that a request names. The end of a live recording moves, so positions that count from it are rewritten
+// as dates: the link would otherwise show ever newer parts.
+func (b *clipBody) span(now time.Time, live bool) (r position.Range, err error) {
+	read := func(name string, written *string) (position.Position, error) {
+		p, err := position.Parse(*written)
+		if err != nil {
+			return p, problem(http.StatusBadRequest, name+": "+err.Error())
+		}
+		if p.FromEnd && live {
+			p = position.Position{Set: true, Date: now.Add(-min(p.Offset, now.Sub(time.Unix(0, 0))))}
+			*written = p.Date.Format(time.RFC3339Nano)
+		}
+		return p, nil
+	}
+	if r.From, err = read("from", &b.From); err != nil {
+		return r, err
+	}
+	r.To, err = read("to", &b.To)
+	return r, err
+}
+
+// clipTokenID returns a new id for the token of a clip. stream is "" for a recording that belongs to its account.
+func clipTokenID(stream string, by caller) string {
+	random := access.NewID("")
+	if by.scope == "" {
+		random = tokenid.ForOperator(random)
+	}
+	return tokenid.New(stream, tokenid.ForClip(random))
+}
+
+// signClip returns the JWT of t, which reads a range of one recording and nothing else. It has no seat, and cannot be renewed.
+func (s recordingAPI) signClip(t store.Token, r apitypes.ListedRecording, span position.Range) (string, error) {
 	known := s.docs.Snapshot()
 	if known == nil {
-		return "", expires, errNotReady
+		return "", errNotReady
 	}
-	if _, deleted := known.Deleted[scope]; deleted || known.IsSuspended(scope) {
-		return "", expires, problem(http.StatusForbidden, "the account is suspended or deleted")
+	if _, deleted := known.Deleted[t.Scope]; deleted || known.IsSuspended(t.Scope) {
+		return "", problem(http.StatusForbidden, "the account is suspended or deleted")
 	}
-	path := strings.TrimPrefix(replay.Path(r.Broadcast, r.Run), scope+"/")
-	pattern, err := token.ParsePattern(path)
+	path := replay.Path(r.Broadcast, r.Run)
+	if span != (position.Range{}) {
+		path = replay.Prefix(r.Broadcast) + "/" + span.Segment(r.Run)
+	}
+	pattern, err := token.ParsePattern(strings.TrimPrefix(path, t.Scope+"/"))
 	if err != nil || strings.Contains(path, "*") {
-		return "", expires, problem(http.StatusConflict, "no token can name this recording alone: its name has a * or is too long")
+		return "", problem(http.StatusConflict, "no token can name this recording alone: its name has a * or is too long")
 	}
-	claims := token.Claims{
-		Scope: token.Scope{Root: scope, Subscribe: token.Patterns{pattern}},
-		ID:    tokenid.New(r.Stream, tokenid.ForClip(access.NewID(""))), Subject: "clip",
-	}
-	life, err := requestedLifetime(ttl, 0, clipLife)
-	if err != nil {
-		return "", expires, err
-	}
-	claims.IssuedAt, claims.Expires = life.issued, life.expires
-	jwt, err = known.Signer(claims.IssuedAt).Sign(claims)
-	return jwt, claims.Expires, err
+	return known.Signer(t.Issued).Sign(token.Claims{
+		Scope: token.Scope{Root: t.Scope, Subscribe: token.Patterns{pattern}}, ID: t.ID, Subject: clipSubject, IssuedAt: t.Issued, Expires: t.Expires,
+	})
 }

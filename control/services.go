@@ -79,7 +79,10 @@ func (s *serviceAPI) report(_ context.Context, in *serviceReport) (*serviceOrder
 		if known := s.docs.Snapshot(); known != nil {
 			orders.Sending = &apitypes.SendingRules{Accounts: known.Sending}
 		}
+	case apitypes.ArchiveService:
+		orders.Exhausted = s.limits.Exhausted()
 	case apitypes.HLSService:
+		orders.Exhausted = s.limits.Exhausted()
 		orders.Public = s.publicRules(*cmp.Or(in.Body.RulesRev, new(uint64)))
 	}
 	return &serviceOrders{orders}, nil

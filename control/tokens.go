@@ -162,6 +162,9 @@ func (s tokenAPI) listTokens(ctx context.Context, in *tokenFilter) (*tokenList, 
 			Publisher: t.Publisher, Issued: t.Issued, Expires: t.Expires, Ends: tokenid.End(t.ID),
 			Nodes: append([]string{}, s.tracker.Places(t.ID)...),
 		}
+		if tokenid.IsClip(t.ID) {
+			out.Body.Tokens[i].Subject, out.Body.Tokens[i].Clip = clipSubject, true
+		}
 	}
 	return out, err
 }

@@ -135,6 +135,9 @@ func (a *Authorizer) tokenGrant(ctx context.Context, now time.Time, tok, path st
 	if err != nil {
 		return Grant{}, err
 	}
+	if scope != "" && tokenid.IsClip(claims.ID) && !a.cfg.BesideRelay { // a relay could not hold it to the account's quota
+		return Grant{}, refuse(CodePath, "the token of a clip is only for the addresses that came with it")
+	}
 	if scope != "" && tokenid.Anonymous(claims.Subject) {
 		claims.Scope = rights.WithPublicRecordings(a.cfg.ScopeFile(), claims.Scope, tokenid.Stream(claims.ID))
 	}

@@ -34,6 +34,9 @@ type Config struct {
 	// ScopeFile returns the scope file in force. It alone decides about tokens whose kid it names;
 	// Key, KeyDir and the public rules are for the rest. Nil = there is none.
 	ScopeFile func() *token.ScopeFile
+	// BesideRelay is set for an archive or an HLS server. Only these accept the tokens of clips, and only relays accept those of
+	// the members in the scope file.
+	BesideRelay bool
 
 	// API is an http(s) URL that is asked about each connection. It excludes
 	// Key, KeyDir, ScopeFile and the public rules.

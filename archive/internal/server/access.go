@@ -10,6 +10,7 @@ import (
 	"github.com/moqmesh/moqmesh/archive/internal/store"
 	"github.com/moqmesh/moqmesh/internal/controlapi/tokenid"
 	"github.com/moqmesh/moqmesh/internal/replay"
+	"github.com/moqmesh/moqmesh/internal/replay/position"
 	"github.com/moqmesh/moqmesh/internal/service/httpgate"
 	"github.com/moqmesh/moqmesh/internal/service/httpserve"
 	"github.com/moqmesh/moqmesh/internal/share"
@@ -40,6 +41,26 @@ func (s *Server) authorise(w http.ResponseWriter, r *http.Request) (broadcast st
 	}
 	httpserve.Claim(r, broadcast)
 	return broadcast, grant, true
+}
+
+// authoriseClip is authorise that also accepts the token of a clip with a range, and returns that range. For other tokens it has
+// no ends.
+func (s *Server) authoriseClip(w http.ResponseWriter, r *http.Request) (broadcast string, grant auth.Grant, granted position.Range, ok bool) {
+	if broadcast, ok = s.name(w, r); !ok {
+		return "", grant, granted, false
+	}
+	grant, granted, ranged, err := s.gate.Range(r.Context(), httpgate.Token(r), broadcast, r.URL.Query().Get("run"))
+	switch {
+	case err != nil:
+		s.counts.refused.Add(1)
+		s.gate.Refuse(w, err)
+		return "", grant, granted, false
+	case ranged:
+		httpserve.Claim(r, broadcast)
+		return broadcast, grant, granted, true
+	}
+	broadcast, grant, ok = s.authorise(w, r)
+	return broadcast, grant, position.Range{}, ok
 }
 
 // readable returns the runs of a broadcast that a grant may read, the oldest first.

@@ -16,6 +16,7 @@ import (
 
 	"github.com/moqmesh/moqmesh/archive/internal/clip"
 	"github.com/moqmesh/moqmesh/archive/internal/store"
+	"github.com/moqmesh/moqmesh/internal/controlapi/tokenid"
 	"github.com/moqmesh/moqmesh/internal/replay/position"
 	"github.com/moqmesh/moqmesh/internal/service/httpgate"
 )
@@ -106,6 +107,27 @@ func (q clipQuery) request(ctx context.Context, source clip.Source) (req clip.Re
 	return req, err
 }
 
+var errOutsideRange = errors.New("the token is for another part of this recording")
+
+// confine cuts a request down to the range that its token opens.
+func confine(ctx context.Context, req clip.Request, source clip.Source, granted position.Range) (clip.Request, error) {
+	if granted == (position.Range{}) {
+		return req, nil
+	}
+	most, err := clipQuery{from: granted.From, to: granted.To}.request(ctx, source)
+	if err != nil {
+		return req, err
+	}
+	req.From, req.To = max(req.From, most.From), min(req.To, most.To)
+	switch {
+	case most.From >= most.To:
+		return req, clip.ErrEmpty
+	case req.From >= req.To:
+		return req, errOutsideRange
+	}
+	return req, nil
+}
+
 // link returns a reference to a source, relative to the request, with some parameters replaced.
 func (q clipQuery) link(source clip.Source, replaced map[string]string) string {
 	if replaced["timeline"] = source.Timeline; source.Timeline == "" {
@@ -128,7 +150,7 @@ func seconds(offset time.Duration) string {
 
 // clip answers with a span of a recording as an MP4 file.
 func (s *Server) clip(w http.ResponseWriter, r *http.Request) {
-	broadcast, grant, ok := s.authorise(w, r)
+	broadcast, grant, granted, ok := s.authoriseClip(w, r)
 	if !ok {
 		return
 	}
@@ -136,6 +158,9 @@ func (s *Server) clip(w http.ResponseWriter, r *http.Request) {
 	if err != nil {
 		s.refuse(w, http.StatusBadRequest, err.Error())
 		return
+	}
+	if tokenid.IsClip(grant.TokenID) {
+		q.Del("later") // the link to the rest would name other runs
 	}
 	sources := q.sources(s.readable(grant, broadcast))
 	if len(sources) == 0 {
@@ -150,6 +175,10 @@ func (s *Server) clip(w http.ResponseWriter, r *http.Request) {
 	}
 	if req.From >= req.To && q.from.Set && q.to.Set {
 		s.refuse(w, http.StatusBadRequest, "from is not before to")
+		return
+	}
+	if req, err = confine(r.Context(), req, source, granted); err != nil {
+		s.refuseClip(w, err)
 		return
 	}
 	// Players ask for a file many times, by ranges. So a span that still grows or moves gets an address at which it does not.
@@ -240,6 +269,8 @@ func (s *Server) refuseClip(w http.ResponseWriter, err error) {
 		s.refuse(w, http.StatusInternalServerError, err.Error()+"; a partial clip (partial=1, or --partial) leaves them out")
 	case errors.Is(err, store.ErrUnreadable):
 		s.refuse(w, http.StatusInternalServerError, "this span was recorded, but is missing or damaged in the archive")
+	case errors.Is(err, errOutsideRange):
+		s.refuse(w, http.StatusForbidden, err.Error())
 	case errors.Is(err, clip.ErrEmpty):
 		s.refuse(w, http.StatusNotFound, err.Error())
 	case errors.Is(err, clip.ErrContainer), errors.Is(err, clip.ErrTooLong):

@@ -22,6 +22,7 @@ func (s *Server) asMember(cfg conf.Config) member.Service {
 	return member.Service{
 		Kind: apitypes.ArchiveService, API: memberconf.API(cfg.API), ScopeFile: cfg.Auth.ScopeFile, SessionLog: cfg.SessionLog.File,
 		Ready: ready, Sent: s.gate.Sent, Log: s.log,
+		Obey: func(orders apitypes.ServiceOrders) { s.gate.SetExhausted(orders.Exhausted) },
 		Describe: func(r *apitypes.ServiceReport) {
 			r.Archive, r.ScopeRev, r.RulesRev = s.store.ID(), s.gate.ScopeRev(), new(s.applied.Load())
 			r.Shortages = s.shortages.Recent(time.Now())

@@ -123,6 +123,11 @@ func (l *Limiter) AddPublisher(ctx context.Context, scope string, add func() err
 	return l.within(ctx, scope, store.HeldPublisherTokens, 1, l.cfg.Limits.Tokens, add)
 }
 
+// AddClip saves the token of a clip if the account has room for it among those of its viewers.
+func (l *Limiter) AddClip(ctx context.Context, t store.Token) error {
+	return l.within(ctx, t.Scope, store.HeldTokens, 1, l.cfg.Limits.Tokens, func() error { return l.cfg.Store.AddClipToken(ctx, t) })
+}
+
 // Seat gives a viewer a seat or a place in the waiting room, if the stream's account has room for it.
 func (l *Limiter) Seat(ctx context.Context, v store.Stream, t store.Token, ticket string) (p store.Place, err error) {
 	joined := false

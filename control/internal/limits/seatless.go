@@ -8,12 +8,13 @@ import (
 	"github.com/moqmesh/moqmesh/control/internal/quota"
 )
 
-// seatless is about those who watch public streams as HLS without a token. They never call the API, so HLS servers count them,
-// and are told which accounts are full. The maps are replaced, never changed.
+// seatless is about those who watch public streams as HLS without a token, or follow the link to a clip. They never call the API,
+// so HLS servers count them, and servers are told which accounts are full. The maps are replaced, never changed.
 type seatless struct {
-	mu      sync.Mutex
-	viewers map[string]int64 // by scope; nil = there is no HLS server
-	full    map[string]bool
+	mu        sync.Mutex
+	viewers   map[string]int64 // by scope; nil = there is no HLS server
+	full      map[string]bool
+	exhausted map[string]bool
 }
 
 // SetSeatless says how many watch without a token, by account; nil = the fleet has no HLS server.
@@ -35,6 +36,26 @@ func (l *Limiter) Full() map[string]bool {
 	l.seatless.mu.Lock()
 	defer l.seatless.mu.Unlock()
 	return l.seatless.full
+}
+
+// Exhausted returns the accounts that have used up their traffic, and are refused for that; true = their downloads are cut off too.
+func (l *Limiter) Exhausted() map[string]bool {
+	l.seatless.mu.Lock()
+	defer l.seatless.mu.Unlock()
+	return l.seatless.exhausted
+}
+
+// findExhausted works out what Exhausted returns. traffic has the levels of accounts.
+func (l *Limiter) findExhausted(traffic map[string]quota.Level) {
+	limited, exhausted := l.cfg.Docs.Snapshot().Limited, make(map[string]bool)
+	for scope, level := range traffic {
+		if action := quota.Action(limited[scope].OverLimit); level == quota.Reached && action != quota.Warn {
+			exhausted[scope] = action == quota.CutOff
+		}
+	}
+	l.seatless.mu.Lock()
+	defer l.seatless.mu.Unlock()
+	l.seatless.exhausted = exhausted
 }
 
 // countViewers returns those of an account, with and without a seat.

@@ -28,6 +28,7 @@ func (l *Limiter) WatchTraffic(ctx context.Context) error {
 		began := time.Now()
 		over, err := s.count(ctx, began)
 		if err == nil {
+			l.findExhausted(s.levels)
 			err = l.findFull(ctx, began, s.levels)
 		}
 		if wait = maxAge; err == nil {

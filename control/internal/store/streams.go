@@ -169,7 +169,7 @@ func (s streamTables) UpdateStream(ctx context.Context, scope, id string, edit f
 	return v, err
 }
 
-// RemoveStream deletes a stream of a scope and closes its tokens.
+// RemoveStream deletes a stream of a scope and closes its tokens, except those of clips: recordings outlive their stream.
 func (s streamTables) RemoveStream(ctx context.Context, now time.Time, scope, id string) error {
 	return s.change(ctx, "remove stream", func(tx *sql.Tx) error {
 		if err := lockAccount(ctx, tx, scope); err != nil { // a stream that is being added has to see this one or its handover
@@ -182,7 +182,7 @@ func (s streamTables) RemoveStream(ctx context.Context, now time.Time, scope, id
 		if err := tx.QueryRowContext(ctx, `DELETE FROM streams WHERE id = $1 AND scope = $2 RETURNING namespace`, id, scope).Scan(&namespace); err != nil {
 			return err
 		}
-		closed, err := refuse(ctx, tx, now, `stream = $2`, id)
+		closed, err := refuse(ctx, tx, now, `stream = $2 AND NOT `+isClip, id)
 		if err != nil {
 			return err
 		}

@@ -6,6 +6,8 @@ import (
 	"errors"
 	"fmt"
 	"time"
+
+	"github.com/moqmesh/moqmesh/internal/controlapi/tokenid"
 )
 
 // Token is what is stored about an issued token: enough to close it.
@@ -34,6 +36,11 @@ func (s *Store) AddToken(ctx context.Context, t Token) error {
 		}
 		return addToken(ctx, tx, t)
 	})
+}
+
+// AddClipToken stores the token of a clip, which has no subject. Its stream may be gone, or "".
+func (s *Store) AddClipToken(ctx context.Context, t Token) error {
+	return s.change(ctx, "add token", func(tx *sql.Tx) error { return addToken(ctx, tx, t) })
 }
 
 // RenewPublisher extends a publisher's token, which keeps its id, so that closing it closes all its renewals. The caller sets
@@ -104,6 +111,8 @@ func (s *Store) Kick(ctx context.Context, now time.Time, scope, id string) error
 			return err
 		case scope != "" && t.Scope != scope, !now.Before(t.Expires):
 			return ErrNotFound
+		case tokenid.IsClip(id):
+			return closeTokens(ctx, tx, now, `id = $2`, id)
 		case t.Publisher:
 			if err := lockStream(ctx, tx, t.Stream); err != nil { // otherwise a renewal might outlast its closing
 				return err

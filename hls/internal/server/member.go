@@ -13,6 +13,7 @@ import (
 	"github.com/moqmesh/moqmesh/internal/controlapi/apitypes"
 	"github.com/moqmesh/moqmesh/internal/controlapi/tokenid"
 	"github.com/moqmesh/moqmesh/internal/forwarded"
+	"github.com/moqmesh/moqmesh/internal/service/httpgate"
 	"github.com/moqmesh/moqmesh/internal/service/member"
 	"github.com/moqmesh/moqmesh/internal/share"
 	"github.com/moqmesh/moqmesh/relay/auth"
@@ -36,6 +37,7 @@ func (s *Service) describe(r *apitypes.ServiceReport) {
 }
 
 func (s *Service) obey(orders apitypes.ServiceOrders) {
+	s.gate.SetExhausted(orders.Exhausted)
 	if orders.Public != nil {
 		s.audience.Follow(time.Now(), *orders.Public)
 	}
@@ -71,7 +73,7 @@ func (s *Service) countViewer(r *http.Request, grant auth.Grant) error {
 	}
 	err := s.audience.Admit(time.Now(), v)
 	if errors.Is(err, audience.ErrFull) {
-		return &auth.Refusal{Status: http.StatusForbidden, Code: "account-limit", Err: err}
+		return &auth.Refusal{Status: http.StatusForbidden, Code: httpgate.CodeAccountLimit, Err: err}
 	}
 	if err != nil {
 		s.warn("audience", "viewer not counted", "scope", v.Scope, "err", err, "cure", "add a server")

@@ -78,7 +78,7 @@ func printListed(out io.Writer, all []apitypes.ListedRecording) error {
 }
 
 func recordingClipMain(ctx context.Context, args []string, std cli.Streams) int {
-	c := newCall("moqmesh recording clip", "RECORDING", "Prints the address of a recording (rc_…) as an MP4 file. It works for an hour.\n"+ownKey).withJSON()
+	c := newCall("moqmesh recording clip", "RECORDING", "Prints the address of a recording (rc_…) as an MP4 file. It works for an hour, and only\nbetween --from and --to. \"moqmesh fleet kick\" withdraws it, by the token_id that --json prints.\n"+ownKey).withJSON()
 	from := c.flags.String("from", "", "`POSITION` of the start, such as 1m30s, or -5m from the end")
 	to := c.flags.String("to", "", "`POSITION` of the end")
 	return c.run(args, std, 1, func(api *controlapi.Client, rest []string) error {

@@ -82,6 +82,7 @@ type Archive struct {
 type Clip struct {
 	URL       string `json:"url" doc:"an MP4 file, for a player or a video element"`
 	Download  string `json:"download" doc:"the same, which browsers save"`
-	HLS       string `json:"hls,omitempty" doc:"playlist of the whole recording; absent = the fleet has no HLS server with an address"`
+	HLS       string `json:"hls,omitempty" doc:"playlist of the whole recording; absent = the clip has a range, or the fleet has no HLS server with an address"`
+	TokenID   string `json:"token_id,omitempty" doc:"DELETE /v1/tokens/ID withdraws the addresses"`
 	ExpiresAt int64  `json:"expires_at" doc:"expiry of the addresses, in Unix seconds"`
 }

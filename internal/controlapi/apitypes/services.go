@@ -50,6 +50,8 @@ type ServiceOrders struct {
 	Warning string       `json:"warning,omitempty" doc:"for the service's log"`
 	Public  *PublicRules `json:"public,omitempty" doc:"for an HLS server; absent = this instance does not know"`
 
+	Exhausted map[string]bool `json:"exhausted,omitempty" doc:"for an archive or an HLS server: accounts without traffic left for their clips, by scope; true = running downloads are cut off too"`
+
 	Transcode *TranscodeRules `json:"transcode,omitempty" doc:"for a transcoder; absent = it keeps those that it has"`
 	Sending   *SendingRules   `json:"sending,omitempty" doc:"for an ingest; absent = it keeps those that it has"`
 }

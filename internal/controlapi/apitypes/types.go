@@ -94,6 +94,7 @@ type Token struct {
 	Namespace string    `json:"namespace,omitempty" doc:"path of the broadcast below the account's scope; absent for a very new stream"`
 	Subject   string    `json:"subject,omitempty" doc:"seat of a viewer, or the stream key or encoder:NAME that a publisher's token was made with"`
 	Publisher bool      `json:"publisher,omitempty"`
+	Clip      bool      `json:"clip,omitempty" doc:"it is in the link to a clip"`
 	Issued    time.Time `json:"issued"`
 	Expires   time.Time `json:"expires"`
 	Ends      time.Time `json:"ends,omitzero" required:"false" doc:"the ends_at that it was given; absent = none"`

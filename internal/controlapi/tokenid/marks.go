@@ -8,8 +8,9 @@ import (
 
 // The random text of an id may follow marks, each of which ends with a hyphen. The marks of publishers and clips come first.
 const (
-	endMark   = "e" // and Unix seconds in base 36
-	noHLSMark = "n"
+	endMark      = "e" // and Unix seconds in base 36
+	noHLSMark    = "n"
+	operatorMark = "o"
 )
 
 // WithEnd marks the random text of a token that no renewal takes beyond a time; zero = there is none. The id is signed, so
@@ -38,6 +39,15 @@ func WithoutHLS(random string) string { return noHLSMark + "-" + random }
 // LacksHLS reports whether an id has that mark.
 func LacksHLS(id string) bool {
 	_, found := mark(id, noHLSMark)
+	return found
+}
+
+// ForOperator marks the random text of a clip's token that an operator has asked for. The account's quota does not stop it.
+func ForOperator(random string) string { return operatorMark + "-" + random }
+
+// IsOperators reports whether an id has that mark.
+func IsOperators(id string) bool {
+	_, found := mark(id, operatorMark)
 	return found
 }
 

@@ -22,3 +22,22 @@ func TestParse(t *testing.T) {
 		}
 	}
 }
+
+func TestRangeSurvivesItsSegment(t *testing.T) {
+	forms := []string{"", "0", "1:30.25", "-5m", "2026-12-29T18:30:00.5Z"}
+	for _, from := range forms {
+		for _, to := range forms {
+			var want Range
+			want.From, _ = Parse(from)
+			want.To, _ = Parse(to)
+			if run, got, ok := ParseSegment(want.Segment("r_1")); !ok || run != "r_1" || got != want {
+				t.Errorf("%q to %q: %q, %+v, %t", from, to, run, got, ok)
+			}
+		}
+	}
+	for _, segment := range []string{"r.hang", "*", "r.s1.s2.hang", "r.x1..clip", "r.s-1..clip", "r.s..clip", "r.s9000000000000000000..clip"} {
+		if _, got, ok := ParseSegment(segment); ok {
+			t.Errorf("%q: %+v", segment, got)
+		}
+	}
+}

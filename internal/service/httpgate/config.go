@@ -48,7 +48,7 @@ func (a Auth) Empty() bool {
 }
 
 func (a Auth) access(scopes func() *token.ScopeFile) auth.Config {
-	c := auth.Config{Key: a.Key, KeyDir: a.KeyDir, Public: a.Public, RequireExp: a.RequireExp}
+	c := auth.Config{Key: a.Key, KeyDir: a.KeyDir, Public: a.Public, RequireExp: a.RequireExp, BesideRelay: true}
 	if a.ScopeFile != "" {
 		c.ScopeFile = scopes
 	}

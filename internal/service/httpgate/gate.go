@@ -46,6 +46,7 @@ type Gate struct {
 	meter      *usage.Meter                     // nil = none
 	addresses  bool
 	sent       atomic.Uint64
+	exhausted  atomic.Pointer[map[string]bool] // see SetExhausted
 
 	mu     sync.Mutex // guards the cache, which is emptied every reverify
 	grants map[question]auth.Grant
@@ -148,7 +149,7 @@ func Token(r *http.Request) string {
 func (g *Gate) Watch(ctx context.Context, jwt, path string) (auth.Grant, error) {
 	now, q := time.Now(), question{jwt, path}
 	if grant, ok := g.cached(now, q); ok && g.Holds(now, grant) {
-		return grant, nil
+		return grant, g.checkQuota(grant)
 	}
 	grant, err := g.Below(ctx, jwt, path)
 	if err != nil {
@@ -163,7 +164,11 @@ func (g *Gate) Watch(ctx context.Context, jwt, path string) (auth.Grant, error) 
 
 // Below returns what a token may read at and below a clean path, for listings. The error is an [*auth.Refusal].
 func (g *Gate) Below(ctx context.Context, jwt, path string) (auth.Grant, error) {
-	return g.authorize(ctx, jwt, path, auth.Subscriber)
+	grant, err := g.authorize(ctx, jwt, path, auth.Subscriber)
+	if err != nil {
+		return auth.Grant{}, err
+	}
+	return grant, g.checkQuota(grant)
 }
 
 // Manage returns the grant of a token that may publish replays at or below a clean path, which includes deleting them. Public
@@ -230,7 +235,7 @@ func (g *Gate) Reaches(grant auth.Grant, path string) bool {
 	return grant.Stream == "" || rights.Reaches(g.scopes.Get(), grant.Stream, path)
 }
 
-// Holds reports whether a grant is still valid: its token has not expired or been revoked, its account is not suspended, and its
+// Holds reports whether a grant is still valid: its token has not expired or been revoked, its account is not suspended or cut off, and its
 // path has neither passed to another stream nor become private.
 func (g *Gate) Holds(now time.Time, grant auth.Grant) bool {
 	if !grant.Expires.IsZero() && !now.Before(grant.Expires) {
@@ -238,6 +243,9 @@ func (g *Gate) Holds(now time.Time, grant auth.Grant) bool {
 	}
 	if grant.Scope == "" {
 		return true
+	}
+	if _, cutOff := g.overQuota(grant); cutOff {
+		return false
 	}
 	if broadcast, run, ok := replay.Split(grant.Root); ok && g.Hides(grant, broadcast, run) {
 		return false

@@ -1,0 +1,58 @@
+package position
+
+import (
+	"strconv"
+	"strings"
+	"time"
+)
+
+// Range is the part of a run that the token of a clip opens. Either end may be unset.
+type Range struct{ From, To Position }
+
+// rangeSuffix ends the segment that stands for a range.
+const rangeSuffix = "clip"
+
+// Segment returns what a token grants below a broadcast's ".rewind" in place of the run's replay: RUN.FROM.TO.clip. Nothing is
+// published there, so a server that does not know ranges gives the token nothing.
+func (r Range) Segment(run string) string {
+	return strings.Join([]string{run, r.From.encode(), r.To.encode(), rangeSuffix}, ".")
+}
+
+// ParseSegment undoes [Range.Segment]. ok is false for any other text.
+func ParseSegment(segment string) (run string, r Range, ok bool) {
+	parts := strings.Split(segment, ".")
+	if len(parts) != 4 || parts[3] != rangeSuffix {
+		return "", r, false
+	}
+	from, validFrom := decode(parts[1])
+	to, validTo := decode(parts[2])
+	return parts[0], Range{from, to}, validFrom && validTo
+}
+
+// encode returns "", or a letter for the kind of position and microseconds.
+func (p Position) encode() string {
+	switch {
+	case !p.Set:
+		return ""
+	case !p.Date.IsZero():
+		return "t" + strconv.FormatInt(p.Date.UnixMicro(), 10)
+	case p.FromEnd:
+		return "e" + strconv.FormatInt(p.Offset.Microseconds(), 10)
+	}
+	return "s" + strconv.FormatInt(p.Offset.Microseconds(), 10)
+}
+
+func decode(text string) (p Position, ok bool) {
+	if text == "" {
+		return p, true
+	}
+	micros, err := strconv.ParseInt(text[1:], 10, 64)
+	switch {
+	case err != nil || micros < 0:
+		return p, false
+	case text[0] == 't':
+		return Position{Set: true, Date: time.UnixMicro(micros).UTC()}, true
+	}
+	p = Position{Set: true, Offset: time.Duration(micros) * time.Microsecond, FromEnd: text[0] == 'e'}
+	return p, micros <= MaxOffset.Microseconds() && (text[0] == 's' || p.FromEnd)
+}

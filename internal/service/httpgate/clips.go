@@ -1,0 +1,50 @@
+package httpgate
+
+import (
+	"context"
+	"errors"
+	"net/http"
+
+	"github.com/moqmesh/moqmesh/internal/controlapi/tokenid"
+	"github.com/moqmesh/moqmesh/internal/replay"
+	"github.com/moqmesh/moqmesh/internal/replay/position"
+	"github.com/moqmesh/moqmesh/relay/auth"
+)
+
+// CodeAccountLimit refuses somebody without a seat whose account is at a limit.
+const CodeAccountLimit = "account-limit"
+
+// SetExhausted says which accounts have no traffic left for their clips; true = running downloads are cut off too.
+func (g *Gate) SetExhausted(accounts map[string]bool) { g.exhausted.Store(&accounts) }
+
+// overQuota reports whether a grant is that of a clip whose account has no traffic left, and whether its downloads are cut off.
+func (g *Gate) overQuota(grant auth.Grant) (refused, cutOff bool) {
+	accounts := g.exhausted.Load()
+	if accounts == nil || !tokenid.IsClip(grant.TokenID) || tokenid.IsOperators(grant.TokenID) {
+		return false, false
+	}
+	cutOff, refused = (*accounts)[grant.Scope]
+	return refused, cutOff
+}
+
+// checkQuota refuses a new request with the token of such a clip.
+func (g *Gate) checkQuota(grant auth.Grant) error {
+	if refused, _ := g.overQuota(grant); refused {
+		return &auth.Refusal{Status: http.StatusForbidden, Code: CodeAccountLimit, Err: errors.New("the account has used up its traffic")}
+	}
+	return nil
+}
+
+// Range returns the part of a run that a token opens, if it is that of a clip with a range. Otherwise ok is false, and the error
+// is nil: [Gate.Recordings] decides about the token then.
+func (g *Gate) Range(ctx context.Context, jwt, broadcast, run string) (grant auth.Grant, span position.Range, ok bool, err error) {
+	grant, err = g.authorize(ctx, jwt, replay.Prefix(broadcast), auth.Subscriber)
+	if err != nil || !tokenid.IsClip(grant.TokenID) || len(grant.Subscribe) != 1 {
+		return auth.Grant{}, span, false, nil
+	}
+	granted, span, ok := position.ParseSegment(grant.Subscribe[0].String())
+	if !ok || granted != run {
+		return auth.Grant{}, span, false, nil
+	}
+	return grant, span, true, g.checkQuota(grant)
+}
