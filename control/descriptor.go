@@ -51,9 +51,18 @@ type seated struct {
 	Body   any
 }
 
-// viewerTokenID returns a new id for a token of a seat. end is its final end, or zero.
-func viewerTokenID(known *agentdocs.Snapshot, stream, subject string, end time.Time) string {
-	random := tokenid.WithEnd(access.NewID(""), end)
+// viewerTerms are what a viewer's token gets beyond the settings of its stream.
+type viewerTerms struct {
+	lifetime
+	rewind bool // it may rewind, although the stream's other viewers may not
+}
+
+// viewerTokenID returns a new id for a token of a seat.
+func viewerTokenID(known *agentdocs.Snapshot, stream, subject string, terms viewerTerms) string {
+	random := tokenid.WithEnd(access.NewID(""), terms.end)
+	if terms.rewind {
+		random = tokenid.WithRewind(random)
+	}
 	if known.StreamsWithoutHLS()[stream] {
 		random = tokenid.WithoutHLS(random)
 	}
@@ -113,8 +122,8 @@ func (s viewerAPI) describe(at selection.Viewer, t store.Token, v store.Stream, 
 }
 
 // seat gives a viewer a seat, or a place in the waiting room.
-func (s viewerAPI) seat(ctx context.Context, at selection.Viewer, v store.Stream, subject string, life lifetime, ticket string) (*seated, error) {
-	t := store.Token{Subject: subject, Anonymous: callerOf(ctx).anonymous(), Issued: life.issued, Expires: life.expires}
+func (s viewerAPI) seat(ctx context.Context, at selection.Viewer, v store.Stream, subject string, terms viewerTerms, ticket string) (*seated, error) {
+	t := store.Token{Subject: subject, Anonymous: callerOf(ctx).anonymous(), Issued: terms.issued, Expires: terms.expires}
 	known := s.docs.Snapshot()
 	if known == nil {
 		return nil, errNotReady
@@ -135,7 +144,7 @@ func (s viewerAPI) seat(ctx context.Context, at selection.Viewer, v store.Stream
 	if ticket == "" {
 		ticket = access.NewID("tk_")
 	}
-	t.ID, t.Scope, t.Stream = viewerTokenID(known, v.ID, t.Subject, life.end), v.Scope, v.ID
+	t.ID, t.Scope, t.Stream = viewerTokenID(known, v.ID, t.Subject, terms), v.Scope, v.ID
 	place, err := s.limits.Seat(ctx, v, t, ticket)
 	settle(err == nil && place.Seated)
 	if err != nil {
@@ -144,6 +153,6 @@ func (s viewerAPI) seat(ctx context.Context, at selection.Viewer, v store.Stream
 	if !place.Seated {
 		return &seated{Status: http.StatusAccepted, Body: Waiting{true, place.Position, waitingRetry(place.Position).Milliseconds(), ticket}}, nil
 	}
-	t.Expires = place.Expires
+	t.Expires, v.Rewind = place.Expires, v.Rewind || terms.rewind
 	return s.describe(at, t, v, true)
 }

@@ -41,6 +41,7 @@ type handlers struct {
 
 	boundaries    boundaryWatcher
 	streamWatcher *streamWatcher
+	rewinders     *rewinderWatcher
 }
 
 // wire gives each of the handlers its dependencies. Literals without keys do not compile if one is missing.
@@ -68,6 +69,7 @@ func (s *Server) wire(proxies forwarded.Proxies, guard webhook.Guard) {
 		store: s.store, docs: s.docs, tracker: s.tracker, watch: s.watch, agents: agents, rates: rates,
 		services: registry, enforcers: enforcers, warn: s.warn,
 	}
+	s.rewinders = &rewinderWatcher{store: s.store, docs: s.docs, tracker: s.tracker, warn: s.warn}
 
 	s.accounts = accountAPI{s.store, s.docs, s.limits, s.cfg.Account.Transcoding}
 	s.streams = streamAPI{s.store, s.docs, s.limits, enforcers, addresses, s.cfg.HLSWithSeats, s.warn}

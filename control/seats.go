@@ -46,7 +46,6 @@ func (s viewerAPI) viewerToken(ctx context.Context, in *viewerRequest) (*seated,
 		return nil, err
 	}
 	about(ctx, "streams", v.ID)
-	v.Rewind = v.Rewind || in.Body.Rewind
 	life, err := requestedLifetime(in.Body.TTL, in.Body.EndsAt, s.tokenTTL)
 	if err != nil {
 		return nil, err
@@ -58,7 +57,7 @@ func (s viewerAPI) viewerToken(ctx context.Context, in *viewerRequest) (*seated,
 	if err != nil && in.Body.Address != "" {
 		return nil, problem(http.StatusBadRequest, "address is no IP address")
 	}
-	return s.seat(ctx, s.locator.locate(addr), v, in.Body.Subject, life, in.Body.Ticket)
+	return s.seat(ctx, s.locator.locate(addr), v, in.Body.Subject, viewerTerms{life, in.Body.Rewind && !v.Rewind}, in.Body.Ticket)
 }
 
 type playRequest struct {
@@ -80,7 +79,7 @@ func (s viewerAPI) play(ctx context.Context, in *playRequest) (*seated, error) {
 	if in.Body != nil {
 		ticket = in.Body.Ticket
 	}
-	out, err := s.seat(ctx, callerOf(ctx).viewer, v, access.NewID(store.AnonymousPrefix), newLifetime(s.tokenTTL, time.Time{}), ticket)
+	out, err := s.seat(ctx, callerOf(ctx).viewer, v, access.NewID(store.AnonymousPrefix), viewerTerms{lifetime: newLifetime(s.tokenTTL, time.Time{})}, ticket)
 	if err != nil || out.Status != http.StatusOK {
 		return out, err
 	}
@@ -100,7 +99,7 @@ func (s viewerAPI) refresh(ctx context.Context, _ *nothing) (*described, error) 
 	life := renewedLifetime(c.claims, s.tokenTTL)
 	t := store.Token{Publisher: len(c.claims.Publish) > 0, Issued: life.issued, Expires: life.expires}
 	if !t.Publisher {
-		t.ID = viewerTokenID(s.docs.Snapshot(), store.StreamOfToken(c.tokenID), c.claims.Subject, life.end)
+		t.ID = viewerTokenID(s.docs.Snapshot(), store.StreamOfToken(c.tokenID), c.claims.Subject, viewerTerms{lifetime: life})
 	}
 	v, t, err := s.renew(ctx, t)
 	if err != nil {

@@ -1,6 +1,9 @@
 package relay
 
 import (
+	"sync"
+
+	"github.com/moqmesh/moqmesh/internal/gate"
 	"github.com/moqmesh/moqmesh/moq/session"
 	"github.com/moqmesh/moqmesh/moq/wire/lite"
 	"github.com/moqmesh/moqmesh/relay/auth"
@@ -21,6 +24,9 @@ func (r *Relay) access(g auth.Grant, setup lite.Setup) session.Access {
 	if g.Lease.Renews() { // the rights may grow, also in a direction in which there are none yet
 		a.Publish, a.Subscribe, a.Widened = g.Lease.MayPublish, g.Lease.MaySubscribe, g.Lease.Widened
 		a.NoPublish, a.NoSubscribe = setup.Role == lite.RoleSubscriber, setup.Role == lite.RolePublisher
+	}
+	if g.Peer && g.ScopeFile != nil { // a relay that has joined the fleet
+		a.Widened = r.scopes.memberRights.next
 	}
 	if g.Peer {
 		a.Limits, a.Subscriptions = new(peerLimits(r.cfg.Load())), nil
@@ -71,4 +77,22 @@ func peerLimits(c *conf.Relay) session.Limits {
 	l.Announcements, l.Bandwidth = peerAnnouncements, 0
 	l.Opening = peerOpening
 	return l
+}
+
+// rightsSignal tells sessions that their rights have changed. The zero value is ready for use.
+type rightsSignal struct {
+	mu      sync.Mutex
+	changed gate.Gate
+}
+
+func (s *rightsSignal) next() <-chan struct{} {
+	s.mu.Lock()
+	defer s.mu.Unlock()
+	return s.changed.Next()
+}
+
+func (s *rightsSignal) raise() {
+	s.mu.Lock()
+	defer s.mu.Unlock()
+	s.changed.Open()
 }

@@ -68,6 +68,8 @@ type scopes struct {
 	moved   chan struct{}                                   // receives when another file is in force
 	applied *token.ScopeFile                                // to the open sessions and the cache; used only by keep
 	origin  *moq.Origin
+
+	memberRights rightsSignal // the replays that members may read
 }
 
 // openScopes reads a scope file; "" = none.
@@ -139,6 +141,9 @@ func (s *scopes) apply(open *sessions.Table) {
 	file := s.get()
 	open.CloseTokens(s.closed)
 	open.ApplyBoundaries(func(scope string) bool { return !rights.SameBoundaries(s.applied, file, scope) })
+	if !rights.SameForMembers(s.applied, file) {
+		s.memberRights.raise()
+	}
 	handover.Flush(s.origin, s.applied, file)
 	s.applied = file
 }

@@ -55,3 +55,10 @@ func encodeMembers(keys map[string]*Key) (objects []json.RawMessage, err error) 
 	}
 	return objects, nil
 }
+
+// MemberReplay lets members carry the replays of a stream, because viewers there may rewind it.
+type MemberReplay struct {
+	Stream string `json:"stream"` // its id
+	// Anonymous limits members to what anonymous viewers may watch; see [Account.PublicRecordings].
+	Anonymous bool `json:"anonymous,omitempty"`
+}

@@ -56,6 +56,8 @@ type Account struct {
 	// PublicRecordings has the sorted ids of the only recordings that anonymous viewers of a stream may watch, by the id of
 	// the stream. The key "" stands for all streams that have no entry.
 	PublicRecordings map[string][]string `json:"public_recordings,omitempty"`
+	// MemberReplays has the streams whose replays the relays in [ScopeFile.Members] may carry, by name.
+	MemberReplays map[string]MemberReplay `json:"member_replays,omitempty"`
 	// MaxBroadcasts is how many broadcasts the account may publish at one relay; nil = the relay's default.
 	MaxBroadcasts *int64 `json:"max_broadcasts,omitempty"`
 	// MaxPublishBPS is how many bits per second its publishers together may send to one relay; nil = no limit.

@@ -125,7 +125,7 @@ func (a *Authorizer) tokenGrant(ctx context.Context, now time.Time, tok, path st
 	}
 	if a.cfg.ScopeFile != nil {
 		if f := a.cfg.ScopeFile(); f != nil && f.Members[kid] != nil {
-			return memberGrant(now, f, tok, kid, path)
+			return a.memberGrant(now, f, tok, kid, path)
 		}
 	}
 	claims, scope, err := a.verify(ctx, now, tok, kid, keys)
@@ -164,7 +164,11 @@ func (a *Authorizer) tokenGrant(ctx context.Context, now time.Time, tok, path st
 }
 
 // memberGrant returns the grant of a relay that has joined the fleet. It lasts while the scope file has the relay's key.
-func memberGrant(now time.Time, f *token.ScopeFile, tok, kid, path string) (Grant, error) {
+// The relay signs its token itself, so the token only says who it is: the patterns in it count for nothing.
+func (a *Authorizer) memberGrant(now time.Time, f *token.ScopeFile, tok, kid, path string) (Grant, error) {
+	if a.cfg.BesideRelay {
+		return Grant{}, &Refusal{Status: http.StatusForbidden, Code: CodeRole, Err: errors.New("a relay that has joined the fleet has rights only at relays")}
+	}
 	claims, err := f.VerifyMember(now, tok)
 	if err == nil {
 		err = claims.RequireExpiry()
@@ -172,8 +176,8 @@ func memberGrant(now time.Time, f *token.ScopeFile, tok, kid, path string) (Gran
 	if err != nil {
 		return Grant{}, err
 	}
-	g, err := peerGrantAt(claims.Scope, path, "member "+cmp.Or(claims.Subject, kid))
-	g.Expires, g.Holder, g.KeyID = claims.Expires, claims.Subject, kid
+	g, err := peerGrantAt(everything, path, "member "+cmp.Or(claims.Subject, kid))
+	g.Expires, g.Holder, g.KeyID, g.ScopeFile = claims.Expires, claims.Subject, kid, a.cfg.ScopeFile
 	return g, err
 }
 

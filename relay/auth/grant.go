@@ -30,13 +30,16 @@ type Grant struct {
 	Stream    string         // absolute path of the token's stream, which ends where the scope file has another begin; "" = none
 	Issued    time.Time      // iat of a token that the scope file decided about; zero = none
 
-	// ScopeFile returns the file in force, which has the boundaries of Stream and the public recordings; nil = none applies.
+	// ScopeFile returns the file in force, which has the boundaries of Stream and says who reaches which replays; nil = none applies.
 	ScopeFile func() *token.ScopeFile `json:"-"`
 }
 
 // MayPublish reports whether the grant allows announcing a path, which is relative to Root. Only a Peer may announce
-// transcoded renditions.
+// transcoded renditions, and a relay that has joined the fleet announces no replay.
 func (g Grant) MayPublish(path string) bool {
+	if g.isMember() && (replay.Within(g.Root) || replay.Within(path)) {
+		return false
+	}
 	return (g.Peer || !transcoded.Within(g.Root) && !transcoded.Within(path)) && g.covers(g.Publish, path)
 }
 
@@ -50,10 +53,15 @@ func (g Grant) MaySubscribe(path string) bool {
 
 // ClosedBy reports whether a scope file, which may be nil, no longer accepts the grant's token or the key that signed it.
 func (g Grant) ClosedBy(file *token.ScopeFile) bool {
-	if g.Peer && g.Scope == "" && strings.HasPrefix(g.KeyID, token.MemberKeyPrefix) {
+	if g.isMember() {
 		return file != nil && file.Members[g.KeyID] == nil
 	}
 	return g.Scope != "" && file != nil && (!file.Open(g.Scope, g.TokenID) || file.Lost(g.TokenID, g.Issued) || g.KeyID != "" && !file.Knows(g.KeyID))
+}
+
+// isMember reports whether the grant is that of a relay that has joined the fleet.
+func (g Grant) isMember() bool {
+	return g.Peer && g.Scope == "" && strings.HasPrefix(g.KeyID, token.MemberKeyPrefix)
 }
 
 func (g Grant) covers(patterns token.Patterns, path string) bool {
@@ -69,6 +77,9 @@ func (g Grant) covers(patterns token.Patterns, path string) bool {
 // withinScopeFile reports whether the scope file leaves an absolute path open to the grant.
 func (g Grant) withinScopeFile(path string) bool {
 	file := g.ScopeFile()
+	if g.isMember() {
+		return !replay.Within(path) || rights.MembersCarry(file, path)
+	}
 	if tokenid.Anonymous(g.Holder) && rights.Private(file, g.Scope, tokenid.Stream(g.TokenID), path) {
 		return false
 	}

@@ -6,6 +6,7 @@ import (
 	"net/http"
 	"net/url"
 	"slices"
+	"strings"
 	"time"
 
 	"github.com/moqmesh/moqmesh/archive/internal/store"
@@ -52,6 +53,10 @@ func (s *Server) remove(w http.ResponseWriter, r *http.Request) {
 	if err != nil {
 		s.counts.refused.Add(1)
 		s.gate.Refuse(w, err)
+		return
+	}
+	if s.settings.Load().API.URL != "" && strings.HasPrefix(name, apitypes.ScopePrefix) {
+		s.refuse(w, http.StatusForbidden, `the recordings of accounts are deleted through the control API, which audits that: use "moqmesh recording delete"`)
 		return
 	}
 	runs, ok := s.selected(name, r.URL.Query())

@@ -33,6 +33,7 @@ type streamDocs struct {
 	transcoded func() map[string]string
 	oneViewer  func() map[string]bool // ids of the streams whose seats are for one viewer each
 	withoutHLS func() map[string]bool
+	withRewind func() map[string]bool
 	allStreams func() bool // no route and no protected stream was left out
 	routes     sync.Map    // upstream -> func() json.RawMessage
 }
@@ -41,6 +42,7 @@ func newStreamDocs(v store.Shared) *streamDocs {
 	d := &streamDocs{streams: sync.OnceValue(v.EditedRoutes), handovers: byName(v.Handovers)}
 	d.boundaries = sync.OnceValue(func() boundaries { return newBoundaries(d.streams(), d.handovers) })
 	d.oneViewer = d.idsOf(func(r store.Route) bool { return r.OneViewer })
+	d.withRewind = d.idsOf(func(r store.Route) bool { return r.Rewind })
 	d.withoutHLS = d.idsOf(func(r store.Route) bool { return r.NoHLS })
 	d.protected = sync.OnceValues(func() ([]string, bool) { return protectedPaths(d.streams()) })
 	d.allStreams = sync.OnceValue(func() bool {
@@ -82,6 +84,9 @@ func (t *Snapshot) Namespaces() map[string]string {
 	}
 	return t.namespaces()
 }
+
+// StreamsWithRewind returns the ids of the streams whose viewers may rewind. The map must not be changed.
+func (t *Snapshot) StreamsWithRewind() map[string]bool { return t.withRewind() }
 
 // OneViewer reports whether only one viewer may watch from each seat of a stream.
 func (t *Snapshot) OneViewer(stream string) bool { return t.oneViewer()[stream] }

@@ -33,7 +33,7 @@ type accountDocs struct {
 	scope         *heartbeat.Document
 	members       map[string]*store.Member // by the hash of their key
 	allClosed     bool                     // no closed token was left out
-	allRecordings bool                     // no public recording was left out
+	allRecordings bool                     // no public recording was left out, nor any stream that is rewound at members
 }
 
 // truncated reports whether something did not fit into the documents.
@@ -69,10 +69,11 @@ func newAccountDocs(v store.Shared, streams *streamDocs, closedShare int) (*acco
 		file.Keys = append(file.Keys, key)
 	}
 	recordings, allRecordings := publicRecordings(v.Restrictions)
+	replays, allReplays := memberReplays(v.MemberReplays)
 	for _, scope := range slices.Concat(v.Scopes, v.Suspended) {
 		account := streams.boundaries().accounts[scope]
 		account.MaxBroadcasts, account.MaxPublishBPS = v.Sending[scope].Broadcasts, v.Sending[scope].BPS
-		account.PublicRecordings = recordings[scope]
+		account.PublicRecordings, account.MemberReplays = recordings[scope], replays[scope]
 		account.Closed = make(map[string]int64)
 		file.Scopes[scope] = account
 	}
@@ -102,7 +103,7 @@ func newAccountDocs(v store.Shared, streams *streamDocs, closedShare int) (*acco
 	if err != nil {
 		return nil, err
 	}
-	return &accountDocs{file, &heartbeat.Document{Rev: v.Revisions.Scope, Content: content}, membersByHash(v.Members), allClosed, allRecordings}, nil
+	return &accountDocs{file, &heartbeat.Document{Rev: v.Revisions.Scope, Content: content}, membersByHash(v.Members), allClosed, allRecordings && allReplays}, nil
 }
 
 // Written are the revisions of the documents that an agent has written.

@@ -132,7 +132,7 @@ func withOwners(now time.Time, r apitypes.ArchiveReport, confirmed map[string]ap
 		} else if run.Owner.Began == 0 {
 			run.Owner.ID, run.Owner.Began = scope, max(began(now, r, run), 1)
 		}
-		if strings.HasPrefix(scope, "tn_") && len(scope) <= maxScope {
+		if strings.HasPrefix(scope, apitypes.ScopePrefix) && len(scope) <= maxScope {
 			runs = append(runs, run)
 		}
 	}

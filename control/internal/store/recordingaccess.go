@@ -59,7 +59,10 @@ func (s *database) makePrivate(ctx context.Context, tx *sql.Tx, now time.Time, s
 	if _, err := tx.ExecContext(ctx, `UPDATE streams SET private_ms = $1 WHERE id = $2`, toMs(now), stream); err != nil {
 		return err
 	}
-	return endSeatsOf(ctx, tx, now, stream, AnonymousPrefix)
+	if err := endSeatsOf(ctx, tx, now, stream, AnonymousPrefix); err != nil {
+		return err
+	}
+	return endAnonymousReplays(ctx, tx, now, stream)
 }
 
 // endPrivatePeriod saves the time for which a stream has been private.

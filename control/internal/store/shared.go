@@ -51,6 +51,7 @@ type Shared struct {
 	RouteEdits []Route
 
 	Restrictions      []Restriction
+	MemberReplays     []MemberReplay
 	Sending           map[string]apitypes.SendLimits // of accounts that have their own, by scope; nil = none has
 	OneViewerAccounts map[string]bool                // the scopes of accounts whose seats are all for one viewer; nil = there is none
 }
@@ -162,6 +163,9 @@ func (v *Shared) readScopes(ctx context.Context, q querier, last Shared) (err er
 		return err
 	}
 	if v.Members, err = members(ctx, q); err != nil {
+		return err
+	}
+	if v.MemberReplays, err = memberReplays(ctx, q); err != nil {
 		return err
 	}
 	v.Scopes, v.Suspended = nil, nil

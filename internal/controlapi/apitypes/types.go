@@ -9,6 +9,9 @@ import (
 // Package control answers with these types. Their names are those of the schemas in /v1/openapi.json, and the doc tags
 // their descriptions.
 
+// ScopePrefix begins the scope of every account.
+const ScopePrefix = "tn_"
+
 // Account is an account as operators see it.
 type Account struct {
 	Scope         string     `json:"scope" doc:"root path of its streams, tn_…"`

@@ -11,6 +11,7 @@ const (
 	endMark      = "e" // and Unix seconds in base 36
 	noHLSMark    = "n"
 	operatorMark = "o"
+	rewindMark   = "r"
 )
 
 // WithEnd marks the random text of a token that no renewal takes beyond a time; zero = there is none. The id is signed, so
@@ -48,6 +49,15 @@ func ForOperator(random string) string { return operatorMark + "-" + random }
 // IsOperators reports whether an id has that mark.
 func IsOperators(id string) bool {
 	_, found := mark(id, operatorMark)
+	return found
+}
+
+// WithRewind marks the random text of a viewer's token that may rewind, although the others of its stream may not.
+func WithRewind(random string) string { return rewindMark + "-" + random }
+
+// HasRewind reports whether an id has that mark.
+func HasRewind(id string) bool {
+	_, found := mark(id, rewindMark)
 	return found
 }
 
