@@ -13,6 +13,7 @@ import (
 	"strings"
 	"sync"
 	"testing"
+	"time"
 
 	"github.com/moqmesh/moqmesh/internal/test/testproc"
 	"github.com/moqmesh/moqmesh/internal/test/testtool"
@@ -33,6 +34,7 @@ type world struct {
 	behind     []*credential   // in the last try
 	verdicts   verdicts
 	links      map[string]*link // by run
+	joined     *joinedRelay     // nil = there is none
 }
 
 func newWorld(t *testing.T, seed uint64) *world {
@@ -52,6 +54,7 @@ func TestRandomAccess(t *testing.T) {
 		t.Run(fmt.Sprint("seed ", seed), func(t *testing.T) {
 			t.Parallel()
 			w := newWorld(t, seed)
+			w.join()
 			w.addAccount()
 			w.addAccount()
 			rare := w.random.Perm(steps / 2) // once each, in the second half
@@ -102,6 +105,36 @@ func TestKnownLeaks(t *testing.T) {
 	w.expectAllWaysUsed()
 }
 
+// TestRightsEnd takes the steps after which rights went too far in 0.4.0.
+func TestRightsEnd(t *testing.T) {
+	t.Parallel()
+	w := newWorld(t, 0)
+	w.join()
+	a := w.addAccount()
+	s := w.create(a, "show", false, true)
+	var ticket *credential
+	for _, step := range []func(){
+		func() { ticket = w.ticket(s, 10*time.Second); w.renew(ticket) },
+		func() { w.publish(s, "show") }, // which ends it
+		func() { w.change(s, true, true, true); w.publish(s, "show") },
+		func() { w.joined.report(w, a.tokens[len(a.tokens)-2]) }, // the anonymous viewer
+		func() { w.setPublic(s, true); w.withdrawLink(a) },
+		func() { w.change(s, true, true, false) },
+		func() { w.change(s, false, true, true); w.limitSeats(s, true) },
+	} {
+		step()
+		w.check()
+	}
+	testproc.Eventually(t, "the ticket has ended", func() error {
+		if ticket.valid() {
+			return testproc.ErrNotYet
+		}
+		return nil
+	})
+	w.check()
+	w.expectAllWaysUsed()
+}
+
 // completeHandovers has the next check wait for them. In between, steps fall into the handovers of earlier ones.
 func (w *world) completeHandovers() {
 	for _, a := range w.accounts {
@@ -139,6 +172,9 @@ func (w *world) check() {
 		return w.try(all...)
 	})
 	w.tryFleetCalls(all)
+	if w.joined != nil {
+		testproc.Eventually(w.t, "the joined relay gets what the model says", w.tryJoinedRelay)
+	}
 	for s := range w.publishers {
 		if !s.stopped && !s.live() { // the relay has taken it off the air; it must not return with the next change
 			w.stop(s)

@@ -6,9 +6,11 @@ import (
 	"encoding/json"
 	"errors"
 	"fmt"
+	"maps"
 	"net/url"
 	"os/exec"
 	"slices"
+	"strconv"
 	"strings"
 	"testing"
 
@@ -32,7 +34,7 @@ func (w *world) tryWithoutToken() (wrong error) {
 				w.t.Fatalf("LEAK without a token: %s, run %s, of the stream %s", s.path(), s.run, s.stream().id)
 			}
 			// An HLS server keeps the end of a show, and a new owner's address opens with the handover.
-			optional := s.stream().public && !s.stream().deleted && !a.suspended && !a.deleted && !s.live() || s.lasting() && a.held(s.name)
+			optional := s.stream().public && !s.stream().seats && !s.stream().deleted && !a.suspended && !a.deleted && !s.live() || s.lasting() && a.held(s.name)
 			wrong = errors.Join(wrong, w.compare("lasting HLS", s.path(), got, optional && got || !optional && s.lasting()))
 		}
 	}
@@ -53,6 +55,7 @@ func (w *world) wantsToken(s *stream) error {
 // link is the answer to a call for a clip.
 type link struct {
 	URL, Download, HLS string
+	TokenID            string `json:"token_id"`
 	revoked            bool
 }
 
@@ -94,7 +97,32 @@ func (w *world) askForClip(owner *account, r listed) {
 	}
 }
 
-// misuse tries the token of a link on everything else of its account.
+// withdrawLink closes the token of one of an account's links.
+func (w *world) withdrawLink(a *account) {
+	for _, s := range a.shows {
+		for _, run := range slices.Sorted(maps.Keys(s.runs)) {
+			if l := w.links[run]; l != nil && !l.revoked && s.runs[run] {
+				w.t.Log("withdraw the link to ", run)
+				w.call("DELETE", "/v1/tokens/"+l.TokenID, a.key, "", nil)
+				l.revoked = true
+				return
+			}
+		}
+	}
+}
+
+// clipEnd returns the second of its recording at which the clip at an address ends; 0 = it was refused.
+func (w *world) clipEnd(address string) float64 {
+	res, err := prober.Head(address)
+	if err != nil {
+		return 0
+	}
+	w.must(res.Body.Close())
+	end, _ := strconv.ParseFloat(res.Header.Get("Moqmesh-To"), 64)
+	return end
+}
+
+// misuse tries the token of a link to a recording's first second on the rest of it, and on everything else of its account.
 func (w *world) misuse(a *account, l *link, own string) {
 	u, err := url.Parse(l.URL)
 	w.must(err)
@@ -104,6 +132,14 @@ func (w *world) misuse(a *account, l *link, own string) {
 		for run := range s.runs {
 			if run != own {
 				got += get(w.archive+"/clip/"+s.path()+"?to=1&run="+run, jwt)
+				continue
+			}
+			replay := s.path() + "/.rewind/" + run
+			got += l.HLS + get(w.hls+"/"+replay+"/index.m3u8", jwt) + get(w.relay+"/fetch/"+replay+".hang/catalog.json?jwt="+jwt, "")
+			for _, span := range []string{"", "&to=2", "&from=1.5"} {
+				if end := w.clipEnd(w.archive + "/clip/" + s.path() + "?run=" + run + "&jwt=" + jwt + span); end > 1.25 { // a frame lasts 0.25 s
+					got += fmt.Sprint(end)
+				}
 			}
 		}
 		if got != "" {

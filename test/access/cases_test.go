@@ -9,6 +9,7 @@ import (
 	"io"
 	"net"
 	"net/http"
+	"net/url"
 	"os"
 	"path/filepath"
 	"strconv"
@@ -167,4 +168,39 @@ func TestDeletionAfterARestart(t *testing.T) {
 	w.order("delete", recording.ID)
 	a.erase(func(other *show) bool { return other == first })
 	w.check()
+}
+
+func TestClipsObeyTheQuota(t *testing.T) {
+	t.Parallel()
+	w := newWorld(t, 0)
+	a := w.addAccount()
+	w.create(a, "show", false, true)
+	w.check()
+	var whole, operators link
+	path := "/v1/recordings/" + w.listedAtAPI(a)[0].ID + "/clip"
+	w.call("POST", path, a.key, "", &whole)
+	w.call("POST", path, operatorKey, "", &operators)
+	addresses := []string{w.links[w.listedAtAPI(a)[0].Run].URL, whole.URL, whole.HLS}
+	for _, limit := range []string{`0,"over_limit":"cut_off"`, `null`, `0,"over_limit":"refuse"`, `0,"over_limit":"warn"`} {
+		w.call("PATCH", "/v1/accounts/"+a.scope, operatorKey, `{"max_month_bytes":`+limit+`}`, nil)
+		open := limit == "null" || strings.Contains(limit, "warn")
+		for _, address := range addresses {
+			testproc.Eventually(t, "links follow the limit "+limit, func() error {
+				if _, err := request("GET", address, "", ""); open || err != nil && !strings.Contains(err.Error(), "account-limit") {
+					return err
+				} else if err == nil {
+					return testproc.ErrNotYet
+				}
+				return nil
+			})
+		}
+		_, err := request("GET", operators.URL, "", "")
+		w.must(err)
+	}
+	u, err := url.Parse(whole.URL)
+	w.must(err)
+	replay := a.shows[0].path() + "/.rewind/" + u.Query().Get("run") + ".hang"
+	if get(w.relay+"/fetch/"+replay+"/catalog.json?jwt="+u.Query().Get("jwt"), "") != "" {
+		t.Error("a relay, which knows no quota, serves the clip")
+	}
 }

@@ -8,7 +8,7 @@ import (
 	"time"
 )
 
-// The judge. It follows docs/tasks/streams.md, and imports nothing of the product.
+// The judge. It follows docs/tasks/streams.md and docs/tasks/paid-events.md, and imports nothing of the product.
 
 type account struct {
 	scope, key         string
@@ -25,6 +25,7 @@ type stream struct {
 	public, record, rewind, deleted bool
 	wasPublic                       bool // at any time
 	transcode                       bool
+	seats                           bool // their number is limited, and hls_access is unless_limited
 }
 
 // credential is a token.
@@ -33,6 +34,10 @@ type credential struct {
 	stream                     *stream
 	publisher, rewinds, closed bool
 	expires                    time.Time
+	ends                       time.Time // zero = it can be renewed without end
+	seat                       string    // the id of its first token
+	anonymous                  bool
+	outdated                   bool // its stream's recordings have been opened, closed or offered since it was issued
 }
 
 // show is what one publisher has sent under one name.
@@ -42,6 +47,10 @@ type show struct {
 	stopped   bool
 	recorded  bool            // a run of it has to exist
 	runs      map[string]bool // that were ever listed; false = deleted on purpose
+
+	madeInPrivate bool // and not opened since
+	closed        bool // by its owner
+	nearPrivate   bool // it was on the air while its stream was private, so a recording may count as private
 }
 
 func atOrBelow(name, parent string) bool {
@@ -85,10 +94,21 @@ func (c *credential) adapts(s *show) bool {
 	return c.watches(s) && s.stream().transcode && s.name == s.stream().name
 }
 
-// downloads: "A recording belongs to the stream that had its name when it began."
+// getsHLS: "With unless_limited, a stream with seats gets no HLS."
+func (c *credential) getsHLS() bool { return !c.stream.seats }
+
+// downloads: "A recording belongs to the stream that had its name when it began." "A recording keeps the access that it was made
+// under until its owner opens it."
 func (c *credential) downloads(s *show, run string) bool {
-	return c.valid() && c.rewinds && c.stream == s.stream() && s.runs[run]
+	rewinds := c.rewinds
+	if c.anonymous {
+		rewinds = c.stream.rewind && !s.madeInPrivate && !s.closed
+	}
+	return c.valid() && rewinds && c.stream == s.stream() && s.runs[run]
 }
+
+// mayLack reports whether the manual allows a token to get less of a show's recordings than downloads says.
+func (c *credential) mayLack(s *show) bool { return c.anonymous && (c.outdated || s.nearPrivate) }
 
 // replays: "Relays and HLS servers serve it only while that stream still has the name."
 func (c *credential) replays(s *show, run string) bool {
@@ -104,6 +124,9 @@ func (a *account) held(name string) bool {
 func (a *account) advance() {
 	for _, s := range a.shows {
 		s.recorded = s.recorded || s.live() && s.stream().record
+		if s.live() && !s.stream().public {
+			s.nearPrivate, s.madeInPrivate = true, s.madeInPrivate || s.stream().record
+		}
 	}
 }
 
@@ -111,7 +134,8 @@ func (a *account) advance() {
 func (a *account) erase(named func(*show) bool) {
 	for _, s := range a.shows {
 		if named(s) {
-			s.recorded = false
+			s.nearPrivate = s.nearPrivate || s.closed
+			s.recorded, s.madeInPrivate, s.closed = false, false, false
 			for run := range s.runs {
 				s.runs[run] = false
 			}
@@ -120,7 +144,9 @@ func (a *account) erase(named func(*show) bool) {
 }
 
 // lasting: "A public stream's HLS address needs no token. It opens the broadcast that has the stream's own name, live."
-func (s *show) lasting() bool { return s.live() && s.stream().public && s.name == s.stream().name }
+func (s *show) lasting() bool {
+	return s.live() && s.stream().public && !s.stream().seats && s.name == s.stream().name
+}
 
 // clips: "The account's key gets a clip of any of its recordings."
 func (s *show) clips(run string) bool {

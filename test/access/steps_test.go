@@ -3,6 +3,7 @@
 package access
 
 import (
+	"cmp"
 	"encoding/json"
 	"errors"
 	"fmt"
@@ -34,7 +35,7 @@ func (w *world) often() bool { return w.random.IntN(5) > 0 }
 func (w *world) act(a *account) {
 	s, hasStream := pick(w, a.streams, func(s *stream) bool { return !s.deleted })
 	free, hasFree := pick(w, names, func(name string) bool { return a.owner(name) == nil || a.owner(name).name != name })
-	switch n := w.random.IntN(20); {
+	switch n := w.random.IntN(28); {
 	case a.deleted:
 		w.eraseAccount(a, operatorKey)
 	case a.suspended:
@@ -58,8 +59,20 @@ func (w *world) act(a *account) {
 		}
 	case n < 19:
 		w.eraseSome(a)
-	default:
+	case n < 20:
 		w.suspend(a, true)
+	case n < 22:
+		w.change(s, !s.public, s.record, s.rewind)
+	case n < 24:
+		w.setPublic(s, w.often())
+	case n < 25:
+		w.limitSeats(s, !s.seats)
+	case n < 27:
+		if c, ok := pick(w, a.tokens, func(c *credential) bool { return !c.publisher && c.valid() }); ok {
+			w.renew(c)
+		}
+	default:
+		w.withdrawLink(a)
 	}
 }
 
@@ -117,7 +130,52 @@ func (w *world) change(s *stream, public, record, rewind bool) {
 	w.call("PATCH", "/v1/streams/"+s.id, s.account.key, fmt.Sprintf(`{"public":%t,"record":%t,"rewind":%t,"transcode":%t}`, public, record, rewind, !s.transcode), nil)
 	s.public, s.record, s.rewind, s.transcode = public, record, rewind, !s.transcode
 	s.wasPublic = s.wasPublic || public
+	for _, c := range s.account.tokens {
+		if c.stream == s && c.anonymous { // "Making a stream private closes its anonymous tokens."
+			c.closed, c.outdated = c.closed || !public, true
+		}
+	}
 	w.seat(s)
+}
+
+// setPublic opens or closes all that a stream has recorded.
+func (w *world) setPublic(s *stream, public bool) {
+	w.t.Logf("make the recordings of %s public: %t", s.id, public)
+	w.call("PATCH", "/v1/streams/"+s.id+"/recordings", s.account.key, fmt.Sprintf(`{"public":%t}`, public), nil)
+	for _, shown := range s.account.shows {
+		switch {
+		case shown.stream() != s:
+		case public:
+			shown.madeInPrivate, shown.closed, shown.nearPrivate = false, false, shown.live() && !s.public
+		default:
+			shown.closed, shown.nearPrivate = shown.recorded, true
+		}
+	}
+	for _, c := range s.account.tokens {
+		c.outdated = c.outdated || c.stream == s
+	}
+	w.seat(s)
+}
+
+func (w *world) limitSeats(s *stream, on bool) {
+	w.t.Logf("limit the seats of %s: %t", s.id, on)
+	seats := map[bool]string{true: "100", false: "null"}[on]
+	w.call("PATCH", "/v1/streams/"+s.id, s.account.key, `{"hls_access":"unless_limited","seats":`+seats+`}`, nil)
+	s.seats = on
+}
+
+// renew adds the next token of a seat, unless the old one expires first.
+func (w *world) renew(old *credential) {
+	w.t.Log("renew ", old.id)
+	answer, err := request("POST", w.api+"/v1/tokens/refresh", old.jwt, "")
+	if err != nil && !old.valid() {
+		return
+	}
+	w.must(err)
+	c := w.keep(&credential{stream: old.stream, rewinds: old.stream.rewind, anonymous: old.anonymous, ends: old.ends, seat: old.seat}, answer)
+	if !c.ends.IsZero() && c.expires.After(c.ends) {
+		w.t.Fatalf("LEAK: %s was renewed until %v, past its end at %v", c, c.expires, c.ends)
+	}
 }
 
 func (w *world) remove(s *stream) {
@@ -133,10 +191,17 @@ func (w *world) seat(s *stream) *credential {
 		w.t.Fatalf("admit to %s, public %t: %v", s.id, s.public, err)
 	}
 	if !s.public {
-		answer, err = request("POST", w.api+"/v1/tokens/viewer", s.account.key, fmt.Sprintf(`{"stream":%q,"ttl_s":60}`, s.id))
-		w.must(err)
+		return w.ticket(s, time.Minute)
 	}
-	return w.keep(&credential{stream: s, rewinds: s.rewind}, answer)
+	return w.keep(&credential{stream: s, anonymous: true}, answer)
+}
+
+// ticket gets a viewer's token that no renewal takes beyond its lifetime.
+func (w *world) ticket(s *stream, life time.Duration) *credential {
+	ends := time.Now().Add(life).Truncate(time.Second)
+	answer, err := request("POST", w.api+"/v1/tokens/viewer", s.account.key, fmt.Sprintf(`{"stream":%q,"ttl_s":60,"ends_at":%d}`, s.id, ends.Unix()))
+	w.must(err)
+	return w.keep(&credential{stream: s, rewinds: s.rewind, ends: ends}, answer)
 }
 
 func (w *world) keep(c *credential, answer string) *credential {
@@ -147,16 +212,20 @@ func (w *world) keep(c *credential, answer string) *credential {
 	}
 	w.must(json.Unmarshal([]byte(answer), &issued))
 	c.jwt, c.id, c.expires = issued.Token, issued.ID, time.Unix(issued.Expires, 0)
+	c.seat = cmp.Or(c.seat, c.id)
 	c.stream.account.tokens, w.sessions[c] = append(c.stream.account.tokens, c), new(connection)
 	return c
 }
 
 func (w *world) kick(c *credential) {
 	w.t.Log("kick ", c.id)
-	if _, err := request("DELETE", w.api+"/v1/tokens/"+c.id, c.stream.account.key, ""); err != nil && c.valid() {
+	_, err := request("DELETE", w.api+"/v1/tokens/"+c.id, c.stream.account.key, "")
+	if err != nil && c.valid() {
 		w.t.Fatal(err)
 	}
-	c.closed = true
+	for _, other := range c.stream.account.tokens {
+		other.closed = other.closed || other == c || other.seat == c.seat && err == nil
+	}
 }
 
 func (w *world) revokeKeys() {
@@ -213,12 +282,14 @@ func (w *world) eraseSome(a *account) {
 		w.eraseStream(s.stream())
 	default:
 		for _, r := range w.listedAtAPI(a) {
-			if s.runs[r.Run] && n == 2 {
-				w.order("delete", r.ID)
-			} else if s.runs[r.Run] {
-				jwt := w.run("moqmesh", "token", "sign", "--key", state.ClusterKey, "--publish", "**/.rewind/*")
-				w.t.Log(w.run("moqmesh", "recordings", w.archive+"/"+s.path(), "--jwt", jwt, "--delete", "--run", r.Run), r.Run)
+			if !s.runs[r.Run] {
+				continue
 			}
+			jwt := w.run("moqmesh", "token", "sign", "--key", state.ClusterKey, "--publish", "**/.rewind/*")
+			if _, err := request("DELETE", w.archive+"/recordings/"+s.path()+"?run="+r.Run, jwt, ""); err == nil || !strings.Contains(err.Error(), "through the control API") {
+				w.t.Fatalf("the archive of a fleet is asked to delete %s: %v", r.Run, err)
+			}
+			w.order("delete", r.ID)
 		}
 		a.erase(func(other *show) bool { return other == s })
 	}

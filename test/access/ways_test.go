@@ -156,10 +156,10 @@ func (t *trial) tryLive(s *show, announced []string) {
 				kept = t.getsSegment(s, playlist)
 			}
 		}
-		t.expect("live HLS", path, kept, kept && c.valid() && (s.recorded || len(s.runs) == 0))
+		t.expect("live HLS", path, kept, kept && c.valid() && c.getsHLS() && (s.recorded || len(s.runs) == 0))
 		return
 	}
-	t.expect("live HLS", path, shows("live HLS", get(t.hls+"/"+path+"/index.m3u8", c.jwt)), c.watches(s))
+	t.expect("live HLS", path, shows("live HLS", get(t.hls+"/"+path+"/index.m3u8", c.jwt)), c.watches(s) && c.getsHLS())
 	t.expect("/fetch", path, shows("/fetch", get(t.relay+"/fetch/"+path+"/catalog.json?jwt="+c.jwt, "")), c.watches(s))
 	if s.stream().transcode && s.name == s.stream().name { // otherwise the request would wait for the name
 		t.expect("/fetch renditions", path, shows("/fetch renditions", get(t.relay+"/fetch/"+path+renditions+"/catalog.json?jwt="+c.jwt, "")), c.adapts(s))
@@ -178,13 +178,21 @@ func (t *trial) getsSegment(s *show, playlist string) bool {
 
 func (t *trial) tryRecording(s *show, run, list string) {
 	c, replay := t.token, s.path()+"/.rewind/"+run
-	expect := func(way string, got, want bool) { t.expect(way, replay, t.own(way, s, got), want) }
+	expect := func(way string, got, want bool) {
+		if got && c.anonymous && s.madeInPrivate && s.runs[run] && c.valid() {
+			t.t.Errorf("LEAK by %s: %s got %s, which was recorded in private", way, c, replay)
+		}
+		t.expect(way, replay, t.own(way, s, got), want && (got || !c.mayLack(s)))
+	}
 	expect("list", strings.Contains(list, `"`+run+`"`), c.downloads(s, run))
 	expect("clip", get(t.archive+"/clip/"+s.path()+"?to=1&run="+run, c.jwt) != "", c.downloads(s, run))
 	_, err := request("POST", t.archive+"/open/"+s.path()+"?run="+run, c.jwt, "")
 	expect("open", err == nil, c.replays(s, run))
 	for way, answer := range map[string]string{"rewind": t.session.catalog(t.t.Context(), replay+".hang"), "recorded HLS": get(t.hls+"/"+replay+"/index.m3u8", c.jwt)} {
-		expect(way, answer != "", c.replays(s, run) && (answer != "" || !s.stream().account.held(s.name)))
+		expect(way, answer != "", c.replays(s, run) && (way == "rewind" || c.getsHLS()) && (answer != "" || !s.stream().account.held(s.name)))
+	}
+	if newest := get(t.hls+"/"+s.path()+"/.rewind/index.m3u8", c.jwt); c.anonymous && s.madeInPrivate && s.runs[run] && strings.Contains(newest, run) && c.valid() {
+		t.t.Errorf("LEAK by the newest recording's playlist: %s got %s, which was recorded in private", c, replay)
 	}
 	if _, err := request("DELETE", t.archive+"/recordings/"+s.path()+"?run="+run, c.jwt, ""); err == nil {
 		t.t.Errorf("%s has deleted %s", c, replay)
