@@ -2,6 +2,7 @@ package moq
 
 import (
 	"context"
+	"maps"
 	"slices"
 
 	"github.com/moqmesh/moqmesh/moq/route"
@@ -79,10 +80,13 @@ func (o *Origin) Watch(prefix string, r Reader) *Watcher {
 	return w
 }
 
-// Recheck looks at all paths again, because the reader's Allow allows more than before.
+// Recheck looks at all paths again, because the reader's Allow allows more or less than before.
 func (w *Watcher) Recheck() {
 	w.o.mu.Lock()
 	defer w.o.mu.Unlock()
+	for _, path := range slices.Sorted(maps.Keys(w.reported)) {
+		w.markLocked(path)
+	}
 	w.markAllLocked()
 }
 
@@ -177,6 +181,9 @@ func (w *Watcher) reportLocked(path string) (ev Event, ok bool) {
 	old, now := w.reported[path], w.o.offerLocked(path, w.reader)
 	if now == nil && path == w.prefix {
 		now, ev.Below = w.o.coverLocked(path, w.reader)
+	}
+	if now != nil && w.reader.Allow != nil && !w.reader.Allow(path) { // no longer, see Recheck
+		now, ev.Below = nil, ""
 	}
 	switch {
 	case now == nil && old == nil:
