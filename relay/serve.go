@@ -51,26 +51,29 @@ type joining struct {
 	engine session.Engine
 	grant  auth.Grant
 	setup  lite.Setup
+
+	credential credential
 }
 
 // join fills in j, and reports whether the session has got a place.
 func (r *Relay) join(ctx context.Context, s *sessions.Session, a *sessions.Arrival, j *joining) bool {
-	e, err := r.handshake(ctx, *a, s.Log)
+	e, err := r.handshake(ctx, *a, s.Log, &j.credential)
 	if err != nil {
 		r.sessions.Refusals.Add(sessions.RefusedSetup)
 		s.Log.Debug("handshake", "err", err)
 		return false
 	}
-	grant, setup, err := r.sessionGrant(ctx, *a, e)
+	grant, setup, err := r.sessionGrant(ctx, a, e)
 	if err != nil {
 		s.Deny(e, err)
 		return false
 	}
-	*j = joining{e, grant, setup}
+	j.engine, j.grant, j.setup = e, grant, setup
+	j.credential.init(r, s, a.Request, grant)
 	return s.Seat(ctx, e, grant, setup.Role)
 }
 
-func (r *Relay) handshake(ctx context.Context, a sessions.Arrival, log *slog.Logger) (session.Engine, error) {
+func (r *Relay) handshake(ctx context.Context, a sessions.Arrival, log *slog.Logger, c *credential) (session.Engine, error) {
 	if d := r.cfg.Load().Listen.Timeout; d > 0 {
 		var cancel context.CancelFunc
 		ctx, cancel = context.WithTimeout(ctx, d)
@@ -82,13 +85,13 @@ func (r *Relay) handshake(ctx context.Context, a sessions.Arrival, log *slog.Log
 	}
 	return session.Open(ctx, a.Conn, a.ALPN, r.versions, session.Config{
 		Server: true, Located: a.Request.Transport == "webtransport", Setup: setup,
-		Limits: clientLimits(r.cfg.Load()), Log: log, Counters: &r.sessions.Tiers.Get("").Counters,
+		Limits: clientLimits(r.cfg.Load()), Log: log, Counters: &r.sessions.Tiers.Get("").Counters, Authority: c,
 	})
 }
 
 // sessionGrant gets the grant of a session. A WebSocket keeps that from before its upgrade, unless its
-// SETUP brings a path, a role or a token.
-func (r *Relay) sessionGrant(ctx context.Context, a sessions.Arrival, e session.Engine) (g auth.Grant, setup lite.Setup, err error) {
+// SETUP brings a path, a role or a token. It completes a.Request with what SETUP says.
+func (r *Relay) sessionGrant(ctx context.Context, a *sessions.Arrival, e session.Engine) (g auth.Grant, setup lite.Setup, err error) {
 	setup, err = e.PeerSetup(ctx)
 	if err != nil {
 		return g, setup, err
@@ -140,12 +143,8 @@ func (r *Relay) runSession(ctx context.Context, s *sessions.Session, j *joining)
 	}
 	if g.Lease != nil {
 		defer keepLease(ctx, s, e, g.Lease)()
-	} else if !g.Expires.IsZero() {
-		timer := time.AfterFunc(time.Until(g.Expires), func() {
-			s.Log.Info("credential expired, closing session")
-			e.Close(session.CodeUnauthorized, "expired")
-		})
-		defer timer.Stop()
+	} else {
+		defer j.credential.watchExpiry()()
 	}
 	access, leave, err := r.begin(s, j)
 	if err != nil {
@@ -176,7 +175,7 @@ func (r *Relay) begin(s *sessions.Session, j *joining) (access session.Access, l
 	}
 	access = r.access(g, j.setup)
 	access.Counting = &s.Counters
-	if g.Stream != "" {
+	if g.Stream != "" || j.credential.renewable() {
 		s.Confine(&access)
 	}
 	return access, leave, nil

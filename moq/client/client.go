@@ -8,7 +8,7 @@
 //	for frame, err := range client.Subscribe(ctx, "https://relay.example/room", "alice", "chat", nil) { … }
 //
 // The URL can carry a token as ?jwt=. It begins with http:// if the relay generates its own certificate. With further
-// relays in [Options], both go on when one of them dies.
+// relays in [Options], both go on when one of them dies. With [Options.Renew] they outlast their token.
 //
 // Programs with many broadcasts or tracks share a session of their own: [Dial] opens one, and [Run] keeps one open. It
 // announces the broadcasts of its [moq.Origin] to the relay, and adds those of the relay to the origin. To publish, add
@@ -32,6 +32,7 @@ import (
 	"time"
 
 	"github.com/moqmesh/moqmesh/internal/backoff"
+	"github.com/moqmesh/moqmesh/internal/renewal"
 	"github.com/moqmesh/moqmesh/internal/timing"
 	"github.com/moqmesh/moqmesh/moq"
 	"github.com/moqmesh/moqmesh/moq/session"
@@ -84,6 +85,8 @@ type Config struct {
 	// Credentials is called for each attempt, so that renewed ones are used from the next session on. The token is for a
 	// URL that has none, and trust replaces Dial.TLS unless it is nil. Credentials can be nil.
 	Credentials func() (token string, trust *tls.Config)
+	// Renew is that of [Options]. It applies to [Run] and [Relays], and takes precedence over the token of Credentials.
+	Renew func(ctx context.Context, current string) (string, error)
 
 	// Initial, Multiplier, Max and GiveUp control retries in Run: the first wait, its growth, the
 	// longest wait, and how long Run keeps trying. Zero: 1 s, 2, 5 s, forever.
@@ -100,6 +103,8 @@ type Config struct {
 	RetryRefused bool
 	// ExpireCache makes [Relays.Run] drop the groups in the cache of Origin that nobody reads any more.
 	ExpireCache bool
+
+	tokens *tokenKeeper // for Renew; shared by all sessions of a client
 }
 
 func (c Config) withDefaults() Config {
@@ -118,18 +123,24 @@ func (c Config) withDefaults() Config {
 	return c
 }
 
-// dial connects to url with the current credentials.
-func (c Config) dial(ctx context.Context, url string) (*transport.Dialled, error) {
-	if c.Credentials == nil {
+// dial connects to url with the current credentials. token replaces that of the URL, unless it is "".
+func (c Config) dial(ctx context.Context, url, token string) (*transport.Dialled, error) {
+	if c.Credentials == nil && token == tokenIn(url) {
 		return transport.Dial(ctx, url, c.Dial)
 	}
 	u, err := transport.ParseURL(url)
 	if err != nil {
 		return nil, err
 	}
-	token, trust := c.Credentials()
-	c.Dial.TLS = cmp.Or(trust, c.Dial.TLS)
-	if query := u.Query(); token != "" && !query.Has("jwt") {
+	query := u.Query()
+	if c.Credentials != nil {
+		own, trust := c.Credentials()
+		c.Dial.TLS = cmp.Or(trust, c.Dial.TLS)
+		if token == "" && !query.Has("jwt") {
+			token = own
+		}
+	}
+	if token != "" && token != query.Get("jwt") {
 		query.Set("jwt", token)
 		u.RawQuery = query.Encode()
 	}
@@ -148,12 +159,21 @@ type Client struct {
 	paths   []string // of Config.Expect
 	run     func(context.Context) error
 	leaving atomic.Bool // Shutdown was called
+
+	presentToken renewal.Present
+	announced    atomic.Bool            // the server has been told of a broadcast
+	successor    atomic.Pointer[Client] // the session that is taking over from this one; nil = none
 }
 
 // Dial connects to url. The caller runs the client.
 func Dial(ctx context.Context, url string, cfg Config) (*Client, error) {
+	return dialWith(ctx, url, tokenIn(url), cfg)
+}
+
+// dialWith is Dial with a token in place of the URL's.
+func dialWith(ctx context.Context, url, token string, cfg Config) (*Client, error) {
 	cfg = cfg.withDefaults()
-	d, err := cfg.dial(ctx, url)
+	d, err := cfg.dial(ctx, url, token)
 	if err != nil {
 		return nil, err
 	}
@@ -165,7 +185,13 @@ func Dial(ctx context.Context, url string, cfg Config) (*Client, error) {
 		},
 		AssignedID: cfg.ServerID, LinkCost: cfg.LinkCost, Capacity: cfg.Capacity, Upstream: cfg.Upstream,
 		Limits: cfg.Limits, Counters: cfg.Counters, Log: cfg.Log, OnGoaway: cfg.OnGoaway, OnPayload: cfg.OnPayload, OnSent: cfg.OnSent,
-		OnAnnounce: cfg.OnAnnounce,
+		OnAnnounce: func() {
+			c.announced.Store(true)
+			if cfg.OnAnnounce != nil {
+				cfg.OnAnnounce()
+			}
+		},
+		OnOpen: func(present renewal.Present) { c.presentToken = present },
 	})
 	if err != nil {
 		d.Conn.Close(session.CodeVersion, "")
@@ -214,15 +240,16 @@ const stable = 10 * time.Second
 // Run keeps a session to url open until ctx ends, with a random wait between attempts, or the one
 // that a full relay asks for. up is called for each new session; it can be nil. Run returns the cause of ctx, or nil after
 // [Client.Shutdown]. It returns the last error if the server refuses us, if the same violation ends
-// every session, or after GiveUp.
+// every session, or after GiveUp. A session whose grant expires is opened again, unless its token has expired too and
+// there is no other.
 func Run(ctx context.Context, url string, cfg Config, up func(*Client)) error {
-	cfg = cfg.withDefaults()
+	cfg = cfg.withDefaults().withTokens(url)
 	wait, failing, first := cfg.Initial, time.Now(), cfg.Dial
 	var violated violations
 	var last *Client
 	for {
 		began := time.Now()
-		err := once(ctx, url, cfg, func(c *Client) {
+		err := stay(ctx, url, cfg, func(c *Client) {
 			last, failing = c, time.Time{}
 			cfg.Dial = first.Again(c.Transport)
 			if up != nil {
@@ -257,23 +284,17 @@ func Run(ctx context.Context, url string, cfg Config, up func(*Client)) error {
 const minRetry = 100 * time.Millisecond
 
 // retryWait returns how long to wait after err: as long as a full relay has asked for and up to a tenth
-// more, or else up to usual.
+// more, hardly at all after a grant has expired, or else up to usual.
 func retryWait(err error, usual time.Duration) time.Duration {
+	if expiry, ok := errors.AsType[*expiryError](err); ok && expiry.lived >= time.Second {
+		return backoff.Jitter(minRetry)
+	}
 	told, full := transport.RetryAfter(err)
 	if !full {
 		return backoff.Jitter(usual)
 	}
 	told = max(told, minRetry)
 	return told + rand.N(told/10)
-}
-
-func once(ctx context.Context, url string, cfg Config, up func(*Client)) error {
-	c, err := Dial(ctx, url, cfg)
-	if err != nil {
-		return err
-	}
-	up(c)
-	return c.Run(ctx)
 }
 
 // refusals are session codes that mean that the server does not accept us.

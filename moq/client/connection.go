@@ -31,6 +31,11 @@ type Options struct {
 	Relays []string
 	// Cost makes a publisher a standby: its broadcast is chosen only while no cheaper one has the name.
 	Cost uint64
+	// Renew supplies the next token, for all relays. It is called before the current one expires, one call at a time;
+	// current is at first the token in the URL, or "" if that has none. The session takes the new token without losing a
+	// frame; if the relay cannot do that, a new session takes over. Renew is called again soon if it fails, or returns a
+	// token that lasts no longer. Return current if there will be no other: the relay then refuses it once it has expired.
+	Renew func(ctx context.Context, current string) (string, error)
 
 	dial transport.DialConfig // tests set it, for a simulated network
 }
@@ -54,7 +59,7 @@ var errDone = fmt.Errorf("disconnected: %w", context.Canceled)
 func stayConnected(ctx context.Context, url string, role lite.Role, opts *Options, expect ...string) (context.Context, *connection, error) {
 	u := &connection{origin: moq.NewOrigin(session.RandomID(), moq.NewCache(simpleCache))}
 	cfg := Config{Dial: opts.dial, Origin: u.origin, Role: role, Log: opts.Log, Expect: expect, FailUntrusted: true}
-	cfg.Dial.TLS, cfg.ExpireCache = opts.TLS, true
+	cfg.Dial.TLS, cfg.ExpireCache, cfg.Renew = opts.TLS, true, opts.Renew
 	var err error
 	if u.relays, err = NewRelays(append([]string{url}, opts.Relays...), cfg); err != nil {
 		return nil, nil, err

@@ -62,7 +62,7 @@ func NewRelays(urls []string, cfg Config) (*Relays, error) {
 	if len(distinct) > 1 { // the next relay to fail may be the last one
 		cfg.Initial, cfg.Max = cmp.Or(cfg.Initial, 250*time.Millisecond), cmp.Or(cfg.Max, 2*time.Second)
 	}
-	return &Relays{urls: distinct, cfg: cfg.withDefaults(), newest: make([]*Client, len(distinct))}, nil
+	return &Relays{urls: distinct, cfg: cfg.withDefaults().withTokens(distinct[0]), newest: make([]*Client, len(distinct))}, nil
 }
 
 // Run is like [Run]. A relay that refuses us is asked again now and then, since it may not have heard of a new

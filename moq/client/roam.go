@@ -57,7 +57,7 @@ type visit struct {
 	replaced *visit        // the session before this one, which comes back if this one is refused
 }
 
-// news is what a visit reports: first its session, if there is one, then its end.
+// news is what a visit reports: first its sessions, of which new tokens can cause several, then its end.
 type news struct {
 	visit  *visit
 	client *Client
@@ -80,7 +80,7 @@ type roamer struct {
 // roam is Run for a subscriber with several relays.
 func roam(ctx context.Context, urls []string, cfg Config, up func(index int, c *Client)) error {
 	cfg.Counters = cmp.Or(cfg.Counters, new(session.Counters))
-	r := &roamer{cfg: cfg, failing: time.Now(), newsc: make(chan news, 2*len(urls))} // room for all that can be pending
+	r := &roamer{cfg: cfg, failing: time.Now(), newsc: make(chan news, 2*len(urls))}
 	for i, u := range urls {
 		c := &candidate{index: i, url: u, cfg: cfg, wait: cfg.Initial}
 		c.cfg.Log = cfg.Log.With("peer", host(u))
@@ -178,6 +178,13 @@ func (r *roamer) steer(ctx context.Context, now time.Time) {
 
 func (r *roamer) dial(ctx context.Context, now time.Time, c *candidate) {
 	v := &visit{candidate: c, began: now}
+	roaming := ctx
+	report := func(n news) {
+		select {
+		case r.newsc <- n:
+		case <-roaming.Done():
+		}
+	}
 	ctx, v.stop = context.WithCancel(ctx)
 	c.visit, r.nextDial = v, now.Add(headStart)
 	cfg := c.cfg
@@ -189,8 +196,8 @@ func (r *roamer) dial(ctx context.Context, now time.Time, c *candidate) {
 	}
 	r.visits.Go(func() {
 		defer v.stop()
-		err := once(ctx, c.url, cfg, func(client *Client) { r.newsc <- news{visit: v, client: client} })
-		r.newsc <- news{visit: v, err: err}
+		err := stay(ctx, c.url, cfg, func(client *Client) { report(news{visit: v, client: client}) })
+		report(news{visit: v, err: err})
 	})
 }
 
@@ -198,6 +205,10 @@ func (r *roamer) dial(ctx context.Context, now time.Time, c *candidate) {
 func (r *roamer) arrive(now time.Time, v *visit, c *Client) (taken bool) {
 	if !v.retired.IsZero() {
 		return false
+	}
+	if v == r.current { // it has changed sessions for a new token
+		v.client, v.pulse = c, pulse{}
+		return true
 	}
 	if old := r.current; old != nil {
 		v.replaced, old.replaced, old.retired = old, nil, now

@@ -24,6 +24,16 @@ const quiet = time.Second
 // the session immediately, and unsent data is lost.
 func (c *Client) Shutdown(ctx context.Context) error {
 	c.leaving.Store(true)
+	err := c.shutdown(ctx)
+	if next := c.successor.Load(); next != nil { // the relay may have moved its requests there
+		if nextErr := next.Shutdown(ctx); nextErr == nil || err == nil && !Refused(nextErr) {
+			return nextErr
+		}
+	}
+	return err
+}
+
+func (c *Client) shutdown(ctx context.Context) error {
 	conn := c.Conn().Context()
 	c.settle(ctx, conn)
 	pending, unread := c.pending(), c.access.Origin.Unread()

@@ -15,7 +15,7 @@ type Access struct {
 	// Publish and Subscribe report whether the peer may announce a path, and whether it may see and
 	// read it. Paths are relative to Root. nil allows all.
 	Publish, Subscribe func(path string) bool
-	// Widened, if not nil, returns a channel that is closed when Subscribe next begins to allow more. The peer is then
+	// Widened, if not nil, returns a channel that is closed when the results of Subscribe next change. The peer is then
 	// told of what it may see now.
 	Widened func() <-chan struct{}
 	// NoPublish: we do not ask the peer for announcements. NoSubscribe: we refuse its requests.

@@ -4,6 +4,7 @@ import (
 	"log/slog"
 	"math/rand/v2"
 
+	"github.com/moqmesh/moqmesh/internal/renewal"
 	"github.com/moqmesh/moqmesh/moq/wire/lite"
 )
 
@@ -47,6 +48,12 @@ type Config struct {
 	// OnAnnounce is called after an announcement to the peer was counted. A moq-lite server asks for announcements only
 	// once it has accepted the session. It can be nil, and must not block.
 	OnAnnounce func()
+	// Authority decides about the tokens that a client presents during the session. A relay sets it; with nil, renewal is
+	// not offered, and tokens in requests have no effect.
+	Authority renewal.Authority
+	// OnOpen is called at the end of a client's handshake, with the function that presents a new token in this session. It
+	// can be nil.
+	OnOpen func(renewal.Present)
 }
 
 // WithDefaults replaces zero fields by their defaults.

@@ -30,7 +30,7 @@ func (s *Session) serveNamespaces(ctx context.Context, x exchange, m moqt.Subscr
 	asked, leave := s.followRequest(ctx, x, c.changed)
 	defer leave()
 	names, tracks := s.wanted(m)
-	if x.send(moqt.RequestOK{For: moqt.ForSubscribeNamespace, RequestID: x.id()}) == nil {
+	if x.send(s.namespaceOK(moqt.ForSubscribeNamespace, x)) == nil {
 		// All of them run until the peer ends the request.
 		var updating sync.WaitGroup
 		if tracks {

@@ -2,6 +2,7 @@ package ietf
 
 import (
 	"context"
+	"errors"
 	"fmt"
 	"slices"
 	"strings"
@@ -63,8 +64,11 @@ func (s *Session) takeListed(listed map[string]moqt.TrackNamespace, m moqt.Messa
 	case moqt.Namespace:
 		key := strings.Join(m.Suffix, "\x00")
 		_, again := listed[key]
-		if s.learn(m.Suffix, m.Route, again) == nil { // there is no way to refuse it
+		switch err := s.learn(m.Suffix, m.Route, again); { // there is no way to refuse it
+		case err == nil:
 			listed[key] = m.Suffix
+		case errors.Is(err, errUnauthorized):
+			s.noteIgnored(m.Suffix)
 		}
 	case moqt.NamespaceDone:
 		key := strings.Join(m.Suffix, "\x00")
@@ -94,7 +98,7 @@ func (s *Session) takeNamespace(ctx context.Context, x exchange, m moqt.PublishN
 		return nil
 	}
 	defer s.forget(m.Namespace)
-	if err := x.send(moqt.RequestOK{For: moqt.ForPublishNamespace, RequestID: x.id()}); err != nil {
+	if err := x.send(s.namespaceOK(moqt.ForPublishNamespace, x)); err != nil {
 		x.cancel()
 		return nil
 	}
@@ -110,8 +114,14 @@ func (s *Session) takeNamespace(ctx context.Context, x exchange, m moqt.PublishN
 func (s *Session) readvertised(x exchange, m moqt.PublishNamespace, said moqt.Message) error {
 	switch said := said.(type) {
 	case moqt.PublishNamespace:
+		if err := s.authorize(s.peer.Conn.Context(), said); err != nil {
+			return err
+		}
 		return s.learn(m.Namespace, said.Route, true)
 	case moqt.RequestUpdate:
+		if err := s.renew(x, said); err != nil {
+			return err
+		}
 		if said.Params.HopPath != nil {
 			m.Route.HopPath = said.Params.HopPath
 		}
@@ -120,7 +130,7 @@ func (s *Session) readvertised(x exchange, m moqt.PublishNamespace, said moqt.Me
 		}
 		m.Route.Metrics = said.Params.RouteMetrics
 		s.learn(m.Namespace, m.Route, true)
-		x.send(moqt.RequestOK{RequestID: said.RequestID})
+		_ = x.send(s.updated(said)) // followRequest notices the end of the request
 		return nil
 	}
 	return unexpected(said)
@@ -139,6 +149,7 @@ type learnt struct {
 type learntName struct {
 	requests int
 	source   *upstream
+	release  func() // from [peering.Peer.Publishing]
 }
 
 // joinOrigin adds the session to the origin.
@@ -178,8 +189,13 @@ func (s *Session) learn(ns moqt.TrackNamespace, r moqt.Route, again bool) error 
 		if len(k.names) >= s.peer.Limits.Announcements {
 			return s.surplus(core.LimitAnnouncements, fmt.Errorf("more than %d announcements", len(k.names)))
 		}
+		allowed, release := s.peer.Publishing(path)
+		if !allowed { // the token has changed in the meantime
+			release()
+			return errUnauthorized
+		}
 		watchdog := ingress.NewWatchdog(k.n, s.peer.Path(path), s.peer.Limits.Request, s.peer.Silent)
-		name = &learntName{source: &upstream{s: s, path: path, watchdog: watchdog}}
+		name = &learntName{source: &upstream{s: s, path: path, watchdog: watchdog}, release: release}
 		k.names[path] = name
 		s.peer.Admitted.Ingress.AnnouncesStarted.Add(1)
 	}
@@ -230,6 +246,7 @@ func (s *Session) forget(ns moqt.TrackNamespace) {
 		return
 	}
 	delete(k.names, path)
+	name.release()
 	s.peer.Admitted.Ingress.AnnouncesEnded.Add(1)
 	k.n.Withdraw(time.Now(), s.peer.Path(path))
 }

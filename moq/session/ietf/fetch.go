@@ -16,15 +16,22 @@ func (s *Session) serveFetch(ctx context.Context, x exchange, m moqt.Fetch) erro
 		if !ok {
 			return unexpected(m)
 		}
-		x.send(moqt.RequestOK{RequestID: update.RequestID}) // there is only one stream, so priorities have no effect
+		if err := s.renew(x, update); err != nil {
+			return err
+		}
+		_ = x.send(s.updated(update)) // there is only one stream, so priorities have no effect
 		return nil
 	})
 	defer leave()
+	asked, revoke := context.WithCancel(asked)
+	defer revoke()
 	s.peer.Counters().Egress.Fetches.Add(1)
-	p := &fetchReply{s: s, id: x.id(), backward: m.Params.GroupOrder == moqt.Descending}
+	p := &fetchReply{s: s, id: x.id(), namespace: m.Track.Namespace, backward: m.Params.GroupOrder == moqt.Descending}
 	drop, err := s.locate(asked, m, p)
 	if err == nil {
 		defer drop()
+		path, _ := p.namespace.Path() // locate has checked it
+		defer s.peer.Reading(path, revoke)()
 		err = p.run(asked, func() error { return x.send(p.accepted(m)) })
 	}
 	switch {
@@ -80,7 +87,7 @@ func (s *Session) joined(ctx context.Context, m moqt.Fetch, p *fetchReply) error
 	if m.Kind == moqt.FetchRelativeJoining {
 		f = moqt.Filter{Kind: moqt.FilterRelative, Back: m.Group + 1}
 	}
-	p.t, p.priority = u.v.Track(), u.out.priority
+	p.t, p.namespace, p.priority = u.v.Track(), u.m.Track.Namespace, u.out.priority
 	if p.span, ok = before(f, u.at); !ok {
 		return errRange
 	}

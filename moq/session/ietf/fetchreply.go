@@ -19,12 +19,13 @@ import (
 
 // fetchReply sends a range of past objects on one stream.
 type fetchReply struct {
-	s        *Session
-	id       uint64 // of the request
-	t        *moq.Track
-	span     span
-	priority uint8 // from the publisher
-	backward bool  // newest group first
+	s         *Session
+	namespace moqt.TrackNamespace // of the track; not set for a fill
+	id        uint64              // of the request
+	t         *moq.Track
+	span      span
+	priority  uint8 // from the publisher
+	backward  bool  // newest group first
 
 	stream  core.SendStream
 	w       io.Writer // writes to stream

@@ -19,6 +19,9 @@ func FuzzPeer(f *testing.F) {
 	for _, seed := range fuzzSeeds(f) {
 		f.Add(seed)
 	}
+	for v := moqt.Draft17; v <= moqt.Draft22; v++ {
+		f.Add(renewalScript(v))
+	}
 	f.Fuzz(func(t *testing.T, script []byte) {
 		if len(script) < 1 || len(script) > sessiontest.MaxScript {
 			return
@@ -31,6 +34,7 @@ func FuzzPeer(f *testing.F) {
 func attack(t *testing.T, v moqt.Version, script []byte) {
 	server, w := served(t)
 	server.access.NoPublish = false
+	sessiontest.NewAuthority().Govern(&server.conf, &server.access)
 	client, conn := pipe(t)
 	r := server.run(t, conn, v.ALPN(), true)
 	p, answered := newPuppet(t, client), 0

@@ -24,6 +24,9 @@ func Handshake(ctx context.Context, conn core.Conn, v moqt.Version, cfg core.Con
 	if err := s.peer.Establish(ctx, s.handshake); err != nil {
 		return nil, err
 	}
+	if cfg.OnOpen != nil {
+		cfg.OnOpen(s.presentToken)
+	}
 	return s, nil
 }
 

@@ -98,7 +98,8 @@ func (s *Session) openOffered(o *offered) (drop func(), err error) {
 
 // accept accepts the offer and returns it as the answer to a subscription. updated: an update was
 // sent that the peer will answer.
-func (o *offered) accept(v moqt.Version) (answer moqt.SubscribeOK, updated bool, err error) {
+func (o *offered) accept(s *Session) (answer moqt.SubscribeOK, updated bool, err error) {
+	v := s.v
 	close(o.taken)
 	ok := moqt.RequestOK{For: moqt.ForPublish, RequestID: o.x.id()}
 	if v <= moqt.Draft19 {
@@ -107,6 +108,7 @@ func (o *offered) accept(v moqt.Version) (answer moqt.SubscribeOK, updated bool,
 	if v <= moqt.Draft18 {
 		ok.Params.GroupOrder = moqt.Descending
 	}
+	ok.Params.Expires = s.expires(moqt.Draft15)
 	if err = o.x.send(ok); err == nil && v >= moqt.Draft20 && !forwards(o.m.Params) {
 		updated, err = true, o.x.update(moqt.Params{Forward: moqt.Some(true)})
 	}
@@ -147,7 +149,7 @@ func (u *subscription) publish(ctx context.Context) error {
 	u.x, u.out = x, s.served(x.id())
 	u.out.priority = 255 - info.Priority
 	peer := watchEnd(x)
-	asked, leave := s.followRequest(ctx, peer, u.handle)
+	asked, leave := u.listen(ctx, peer)
 	defer leave()
 	if err := u.deliver(b, key); err != nil {
 		u.out.err = err
@@ -180,5 +182,6 @@ func (u *subscription) offer(id uint64, t *moq.Track, info moq.TrackInfo) moqt.P
 	}
 	u.s.describeInParams(t, &m.Params)
 	m.Params.Forward, m.Params.Largest = u.m.Params.Forward, u.at
+	m.Params.Expires = u.s.expires(moqt.Draft15)
 	return m
 }

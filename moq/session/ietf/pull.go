@@ -137,7 +137,9 @@ func (p *pull) awaitDone(ctx context.Context, done *moqt.PublishDone) error {
 			if !p.offered {
 				return unexpected(m)
 			}
-			_ = p.x.send(moqt.RequestOK{RequestID: m.RequestID}) // the next receive notices a failure
+			if p.s.renew(p.x, m) == nil { // after a refusal it is for the publisher to end the subscription
+				_ = p.x.send(p.s.updated(m)) // the next receive notices a failure
+			}
 		case moqt.PublishStateNotify: // we know that already
 		case moqt.Goaway:
 			return moq.ErrGoingAway

@@ -133,6 +133,10 @@ func (s *Session) take(x exchange, m moqt.Message) bool {
 
 // serve answers a request. It returns only errors that end the session.
 func (s *Session) serve(ctx context.Context, x exchange, m moqt.Message) error {
+	if err := s.authorize(ctx, m); err != nil {
+		s.refuse(x, kindOf(m), err)
+		return nil
+	}
 	switch m := m.(type) {
 	case moqt.Subscribe:
 		return s.serveSubscribe(ctx, x, m)
@@ -177,7 +181,7 @@ func (s *Session) decline(x exchange, kind moqt.Request, err error) {
 	s.peer.CountTimeout(err)
 	s.peer.Log.Debug("request refused", "err", err)
 	m := moqt.RequestError{For: kind, RequestID: x.id()}
-	m.Code, m.Reason = requestCode(err)
+	m.Code, m.Reason = s.refusalOf(err)
 	if x.send(m) != nil {
 		x.cancel()
 		return

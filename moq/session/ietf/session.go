@@ -2,6 +2,7 @@ package ietf
 
 import (
 	"context"
+	"sync"
 	"sync/atomic"
 	"time"
 
@@ -29,6 +30,8 @@ type Session struct {
 	pulls   atomic.Int64            // our subscriptions, including those not accepted yet
 	pace    peering.Pace            // of the peer's advertisements
 	learnt  learnt                  // namespaces that the peer advertises
+
+	firstIgnored sync.Once // see noteIgnored
 
 	reading  reading  // tracks that the peer reads
 	prefixes prefixes // for which it has requested all tracks

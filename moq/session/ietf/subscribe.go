@@ -23,6 +23,7 @@ type subscription struct {
 	v       *egress.Delivery
 	updates chan moqt.RequestUpdate // updates to answer
 	filling sync.WaitGroup          // sends past objects
+	revoke  context.CancelCauseFunc // ends the context of listen
 	filled  atomic.Uint64           // streams opened for that
 }
 
@@ -40,7 +41,7 @@ func (s *Session) serveSubscribe(ctx context.Context, x exchange, m moqt.Subscri
 	defer s.peer.Pending.Add()() // before the publisher sees the demand, writes and finishes
 	u := &subscription{s: s, x: x, m: m, updates: make(chan moqt.RequestUpdate)}
 	peer := watchEnd(x)
-	asked, leave := s.followRequest(ctx, peer, u.handle)
+	asked, leave := u.listen(ctx, peer)
 	defer leave()
 	if err := u.begin(asked); err != nil {
 		if u.v != nil {
@@ -79,6 +80,7 @@ func (s *Session) room() (give func(), ok bool) {
 // run serves an accepted subscription until it ends.
 func (u *subscription) run(asked context.Context, path string) {
 	defer u.s.serving.remove(u.x.id())
+	defer u.s.peer.Reading(path, func() { u.revoke(errUnauthorized) })()
 	egress := &u.s.peer.Counters().Egress
 	egress.SubscriptionsOpened.Add(1)
 	defer egress.SubscriptionsClosed.Add(1)
@@ -87,6 +89,13 @@ func (u *subscription) run(asked context.Context, path string) {
 		u.v.Update(u.options())
 	}
 	u.follow(asked)
+}
+
+// listen is followRequest for a subscription. Its context also ends when a new token does not cover the track.
+func (u *subscription) listen(ctx context.Context, x exchange) (asked context.Context, leave func()) {
+	asked, leave = u.s.followRequest(ctx, x, u.handle)
+	asked, u.revoke = context.WithCancelCause(asked)
+	return asked, leave
 }
 
 // handle passes on updates.
@@ -191,7 +200,7 @@ func (u *subscription) deliver(b *moq.Broadcast, key moq.TrackKey) (err error) {
 // accepted returns the answer to a subscription.
 func (u *subscription) accepted(info moq.TrackInfo) moqt.SubscribeOK {
 	ok := moqt.SubscribeOK{RequestID: u.x.id(), Alias: u.out.alias, Properties: u.s.describe(u.v.Track(), info, u.m.Params)}
-	ok.Params.Largest = u.at
+	ok.Params.Largest, ok.Params.Expires = u.at, u.s.expires(moqt.Draft14)
 	if !u.s.describeInParams(u.v.Track(), &ok.Params) {
 		u.v.Flattens()
 	}

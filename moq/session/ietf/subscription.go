@@ -23,6 +23,9 @@ func (u *subscription) follow(asked context.Context) {
 	u.v.Leave()
 	<-u.v.Done()
 	u.filling.Wait()
+	if cause := context.Cause(asked); errors.Is(cause, errUnauthorized) {
+		u.out.err = cause
+	}
 	if u.x.send(u.done(asked.Err() != nil)) != nil {
 		u.x.cancel()
 		return
@@ -59,6 +62,10 @@ func (u *subscription) update(m moqt.RequestUpdate) bool {
 		u.out.err = errUpdate
 		return false
 	}
+	if err := u.s.renew(u.x, m); err != nil {
+		u.out.err = err
+		return false
+	}
 	merge(&p.Priority, m.Params.Priority)
 	merge(&p.DeliveryTimeout, m.Params.DeliveryTimeout)
 	merge(&p.SubgroupDeliveryTimeout, m.Params.SubgroupDeliveryTimeout)
@@ -73,7 +80,7 @@ func (u *subscription) update(m moqt.RequestUpdate) bool {
 	} else {
 		u.v.Pause()
 	}
-	ok := moqt.RequestOK{RequestID: m.RequestID}
+	ok := u.s.updated(m)
 	if t := u.v.Track(); u.s.v >= moqt.Draft18 && u.s.takesObjects(t) {
 		ok.Params.Largest = u.s.shown(u.s.placeOf(t))
 	}
@@ -96,6 +103,8 @@ func doneStatus(err error) moqt.DoneStatus {
 	switch {
 	case errors.Is(err, errUpdate):
 		return moqt.DoneUpdateFailed
+	case errors.Is(err, errUnauthorized):
+		return moqt.DoneUnauthorized
 	case errors.Is(err, moq.ErrGoingAway):
 		return moqt.DoneGoingAway
 	case errors.Is(err, moq.ErrMalformed):

@@ -39,7 +39,7 @@ func (s *Session) serveTracks(ctx context.Context, x exchange, m moqt.SubscribeT
 	c := s.newTrackWatch(x, prefix, m.Params)
 	asked, leave := s.followRequest(ctx, x, c.changed)
 	defer leave()
-	if x.send(moqt.RequestOK{For: moqt.ForSubscribeNamespace, RequestID: x.id()}) == nil {
+	if x.send(s.namespaceOK(moqt.ForSubscribeNamespace, x)) == nil {
 		c.run(asked)
 	}
 	x.finish()
@@ -98,17 +98,20 @@ func (c *trackWatch) changed(m moqt.Message) error {
 	c.mu.Lock()
 	merge(&c.subscribeParams.Forward, update.Params.Forward)
 	c.mu.Unlock()
-	return answerUpdate(c.x, update)
+	return c.s.answerUpdate(c.x, update)
 }
 
 // answerUpdate answers an update of a request for namespaces or tracks. The prefix cannot be
 // changed; the drafts require to end the request in that case.
-func answerUpdate(x exchange, m moqt.RequestUpdate) error {
+func (s *Session) answerUpdate(x exchange, m moqt.RequestUpdate) error {
 	if m.Params.Prefix.OK || len(m.Params.Ranges) > 0 {
 		x.send(moqt.RequestError{RequestID: m.RequestID, Code: moqt.NotSupported, Reason: errUnsupported.Error()})
 		return errUpdate
 	}
-	x.send(moqt.RequestOK{RequestID: m.RequestID})
+	if err := s.renew(x, m); err != nil {
+		return err
+	}
+	_ = x.send(s.updated(m)) // followRequest notices the end of the request
 	return nil
 }
 

@@ -21,10 +21,11 @@ import (
 
 // learnt is a path that the peer announces.
 type learnt struct {
-	id     uint64 // 06-wip and later
-	suffix string
-	path   string    // in our origin
-	source *upstream // nil: the peer may not publish it
+	id      uint64 // 06-wip and later
+	suffix  string
+	path    string    // in our origin
+	source  *upstream // nil: the peer may not publish it
+	release func()    // from [peering.Peer.Publishing]
 }
 
 // discovery reads the peer's announcements and updates our origin. It belongs to one goroutine.
@@ -109,22 +110,11 @@ func (d *discovery) start(suffix string, hops []uint64, cost lite.Cost) (*learnt
 	if d.bySuffix[suffix] != nil {
 		return nil, fmt.Errorf("path %q is already announced", suffix)
 	}
-	l := &learnt{path: d.s.peer.Path(suffix), suffix: suffix}
-	most := d.s.peer.Limits.Announcements
-	switch granted := d.s.peer.Access.Publish(suffix); {
-	case !granted && len(d.bySuffix)-d.taken >= most:
+	granted, release := d.s.peer.Publishing(suffix)
+	l := &learnt{path: d.s.peer.Path(suffix), suffix: suffix, release: release}
+	if !d.admit(l, granted) {
+		release()
 		return nil, nil
-	case !granted: // no version can tell the peer
-		d.s.noteDenied.Do(func() { d.s.peer.Log.Info("peer may not publish this", "path", suffix) })
-	case !wire.PathFits(l.path):
-		d.s.peer.Surplus(core.LimitPaths, fmt.Errorf("path of %d bytes", len(l.path)))
-		return nil, nil
-	case d.taken >= most:
-		d.s.peer.Surplus(core.LimitAnnouncements, fmt.Errorf("more than %d announcements", most))
-		return nil, nil
-	default:
-		l.source = &upstream{d.s, suffix, ingress.NewWatchdog(d.n, l.path, d.s.peer.Limits.Request, d.s.peer.Silent)}
-		d.taken++
 	}
 	d.bySuffix[suffix] = l
 	d.s.peer.Admitted.Ingress.AnnouncesStarted.Add(1)
@@ -132,7 +122,28 @@ func (d *discovery) start(suffix string, hops []uint64, cost lite.Cost) (*learnt
 	return l, nil
 }
 
+// admit checks a new path against the limits, and gives it a source if the peer may publish it.
+func (d *discovery) admit(l *learnt, granted bool) bool {
+	switch most := d.s.peer.Limits.Announcements; {
+	case !granted && len(d.bySuffix)-d.taken >= most:
+		return false
+	case !granted: // no version can tell the peer
+		d.s.noteDenied.Do(func() { d.s.peer.Log.Info("peer may not publish this", "path", l.suffix) })
+	case !wire.PathFits(l.path):
+		d.s.peer.Surplus(core.LimitPaths, fmt.Errorf("path of %d bytes", len(l.path)))
+		return false
+	case d.taken >= most:
+		d.s.peer.Surplus(core.LimitAnnouncements, fmt.Errorf("more than %d announcements", most))
+		return false
+	default:
+		l.source = &upstream{d.s, l.suffix, ingress.NewWatchdog(d.n, l.path, d.s.peer.Limits.Request, d.s.peer.Silent)}
+		d.taken++
+	}
+	return true
+}
+
 func (d *discovery) end(l *learnt) {
+	l.release()
 	d.s.peer.Admitted.Ingress.AnnouncesEnded.Add(1)
 	if l.source != nil {
 		d.taken--

@@ -53,6 +53,7 @@ var requestClasses = map[lite.BidiStream]core.Class{
 	lite.StreamProbe:     core.ClassProbe,
 	lite.StreamGoaway:    core.ClassGoaway,
 	lite.StreamTrack:     core.ClassTrackInfo,
+	streamToken:          core.ClassSession,
 }
 
 // serveStream reads a request and answers it. It returns only violations that end the session.
@@ -89,7 +90,8 @@ func (s *Session) readRequest(q *request) (lite.BidiStream, error) {
 		kind = lite.StreamSubscribe
 		q.publisher, err = s.v.Encoding().ReadVarint(q.r)
 	}
-	if err != nil || !kind.In(s.v) {
+	renewal := kind == streamToken && s.peer.Config.Authority != nil && s.v.HasSetup()
+	if err != nil || !kind.In(s.v) && !renewal {
 		return kind, fmt.Errorf("stream type %d: %w", t, wire.ErrValue)
 	}
 	q.class = requestClasses[kind]
@@ -125,6 +127,8 @@ func (s *Session) serveRequest(ctx context.Context, kind lite.BidiStream, q *req
 		s.serveTrack(ctx, q)
 	case lite.StreamGoaway:
 		return s.takeGoaway(q)
+	case streamToken:
+		s.serveToken(ctx, q)
 	}
 	return nil
 }

@@ -18,6 +18,7 @@ func FuzzPeer(f *testing.F) {
 	for _, seed := range fuzzSeeds(f) {
 		f.Add(seed)
 	}
+	f.Add(sessiontest.AppendAction([]byte{byte(lite.V05 - lite.V01)}, sessiontest.OpenBidi, 0, tokenRequest(sessiontest.NoRights)))
 	f.Fuzz(func(t *testing.T, script []byte) {
 		if len(script) < 1 || len(script) > sessiontest.MaxScript {
 			return
@@ -29,6 +30,7 @@ func FuzzPeer(f *testing.F) {
 
 func attack(t *testing.T, v lite.Version, script []byte) {
 	server := newSide(3)
+	sessiontest.NewAuthority().Govern(&server.conf, &server.access)
 	w := server.local(t, "v")
 	write(t, w, 0, "x")
 	peer, conn := newFakeConns()

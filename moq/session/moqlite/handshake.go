@@ -24,6 +24,9 @@ func Handshake(ctx context.Context, conn core.Conn, cfg core.Config) (*Session, 
 	if err := s.peer.Establish(ctx, s.handshake); err != nil {
 		return nil, err
 	}
+	if cfg.OnOpen != nil {
+		cfg.OnOpen(s.presentToken)
+	}
 	return s, nil
 }
 
@@ -34,7 +37,7 @@ func (s *Session) handshake(ctx context.Context) error {
 	case s.v == 0:
 		return s.offerLegacy(ctx)
 	case !s.v.HasSetup():
-		s.setPeer(lite.Setup{})
+		s.setPeer(lite.Setup{}, false)
 		return nil
 	}
 	if err := s.sendSetup(); err != nil {
@@ -46,9 +49,9 @@ func (s *Session) handshake(ctx context.Context) error {
 	return s.awaitSetup(ctx)
 }
 
-func (s *Session) setPeer(p lite.Setup) (first bool) {
+func (s *Session) setPeer(p lite.Setup, renews bool) (first bool) {
 	s.setupOnce.Do(func() {
-		s.peerSetup = p
+		s.peerSetup, s.peerRenews = p, renews
 		close(s.setupc)
 		first = true
 	})
@@ -60,7 +63,11 @@ func (s *Session) sendSetup() error {
 	if err != nil {
 		return err
 	}
-	b := s.peer.Config.Setup.Append(lite.StreamSetup.Append(nil, s.v), s.v)
+	setup := s.peer.Config.Setup.Append(nil, s.v)
+	if s.peer.Config.Authority != nil {
+		setup = withRenewal(setup, s.v)
+	}
+	b := append(lite.StreamSetup.Append(nil, s.v), setup...)
 	s.peer.CountSent(core.ClassSession, len(b))
 	stream.SetPriority(peering.ControlUrgency)
 	if _, err := stream.Write(b); err != nil {
@@ -117,7 +124,7 @@ func (s *Session) takeSetup(r *bufio.Reader) error {
 	if !s.peer.Config.Server && (setup.Path != "" || setup.Role != lite.RoleBoth) {
 		return peering.Violated("setup of a server names a path or role")
 	}
-	if !s.setPeer(setup) {
+	if !s.setPeer(setup, offersRenewal(body, s.v)) {
 		return peering.Violated("second setup")
 	}
 	return nil

@@ -24,10 +24,11 @@ type Session struct {
 	lookups    lookups   // recent requests for track info
 	noteDenied sync.Once
 
-	setupOnce sync.Once
-	setupc    chan struct{} // closed when peerSetup is set
-	peerSetup lite.Setup    // valid when setupc is closed
-	legacy    core.Stream   // the SETUP stream of 01 and 02; the session ends with it
+	setupOnce  sync.Once
+	setupc     chan struct{} // closed when peerSetup is set
+	peerSetup  lite.Setup    // valid when setupc is closed
+	peerRenews bool          // the peer's SETUP offers to renew tokens; valid when setupc is closed
+	legacy     core.Stream   // the SETUP stream of 01 and 02; the session ends with it
 
 	mu         sync.Mutex          // guards what follows
 	nextID     uint64              // next subscribe id

@@ -34,6 +34,10 @@ func (s *Session) serveSubscribe(ctx context.Context, q *request) {
 		q.reject(err)
 		return
 	}
+	defer s.peer.Reading(m.Broadcast, func() {
+		q.reject(moq.ErrUnroutable)
+		v.Leave()
+	})()
 	sent := &s.peer.Counters().Egress
 	sent.SubscriptionsOpened.Add(1)
 	defer sent.SubscriptionsClosed.Add(1)

@@ -29,7 +29,7 @@ type upstream struct {
 func (s *Session) Source(path string) moq.Source { return &upstream{s: s, path: path} }
 
 // Open pulls a track while it is wanted.
-func (u *upstream) Open(w *moq.TrackWriter) { u.s.peer.Pull(w, u.run, u.s.breakOff) }
+func (u *upstream) Open(w *moq.TrackWriter) { u.s.peer.Pull(w, u.path, u.run, u.s.breakOff) }
 
 // breakOff ends a track or group early. cut: the session has ended, so another route can continue
 // it. Otherwise the error is the publisher's.

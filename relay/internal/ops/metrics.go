@@ -118,6 +118,7 @@ func (c collector) Collect(ch chan<- prometheus.Metric) {
 	c.collectSessions(ch)
 	c.collectCache(ch)
 	c.collectListeners(ch)
+	c.collectRenewals(ch)
 	c.collectAdmission(ch)
 	c.Sessions.Refusals.Each(func(reason string, n uint64) { ch <- counter(refusedDesc, n, reason) })
 	c.Tally.EachCall(func(event, result string, n uint64) { ch <- counter(questionsDesc, n, event, result) })

@@ -37,18 +37,21 @@ type usedPaths struct {
 	moved   gate.Gate
 }
 
-// Confine makes the access of a session follow the boundaries of its token's stream.
+// Confine makes the access of a session follow its current token, and the boundaries of that token's stream.
 func (s *Session) Confine(a *session.Access) {
-	g := &s.Status().Grant
-	a.Publish = func(path string) bool { return s.used.decide(g, use{path, true}) }
-	a.Subscribe = func(path string) bool { return s.used.decide(g, use{path, false}) }
+	a.Publish = func(path string) bool { return s.decide(use{path, true}) }
+	a.Subscribe = func(path string) bool { return s.decide(use{path, false}) }
 	a.Widened = s.used.next
 }
 
-func (p *usedPaths) decide(g *auth.Grant, u use) bool {
+func (s *Session) decide(u use) bool {
+	if g := &s.Status().Grant; g.Stream == "" { // no boundary applies, also after a renewal
+		return u.allowedBy(g)
+	}
+	p := &s.used
 	p.mu.Lock()
 	defer p.mu.Unlock()
-	allowed := u.allowedBy(g)
+	allowed := u.allowedBy(&s.Status().Grant)
 	// An announcement that was ignored counts too: the publisher repeats it only in a new session.
 	if _, known := p.allowed[u]; !known && (allowed || u.publish) && p.bytes <= maxUsedBytes {
 		if p.allowed == nil {
@@ -78,6 +81,21 @@ func (p *usedPaths) review(g *auth.Grant) bool {
 		}
 	}
 	return p.bytes <= maxUsedBytes
+}
+
+// adopt makes the decisions anew under the grant of a new token, and has the session look at its broadcasts again. The
+// session itself ends the requests that the token does not cover.
+func (p *usedPaths) adopt(g *auth.Grant) {
+	p.mu.Lock()
+	defer p.mu.Unlock()
+	p.moved.Open()
+	for u := range p.allowed {
+		if allowed := u.allowedBy(g); allowed || u.publish {
+			p.allowed[u] = allowed
+		} else {
+			delete(p.allowed, u)
+		}
+	}
 }
 
 // ApplyBoundaries ends the sessions and responses that use a path which has passed to another stream. moved reports whether the

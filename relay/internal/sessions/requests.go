@@ -56,7 +56,7 @@ func (p *Pending) Begin(from netip.Addr) (leave func(), ok bool) {
 // AdmitFetch admits an HTTP request that reads a group, or returns why not. A full relay serves
 // only viewers that have a place. Call found when the group is there.
 func (t *Table) AdmitFetch(g auth.Grant, from netip.Addr) (found func(), reason string) {
-	if !g.Peer && !t.admitter.admits(time.Now(), viewerOf(g, from)) {
+	if !g.Peer && !t.admitter.admits(time.Now(), t.aliases.resolve(viewerOf(g, from))) {
 		return nil, refusedFull
 	}
 	found, ok := t.Fetches.Begin(from)

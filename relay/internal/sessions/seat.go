@@ -49,7 +49,7 @@ func viewerOf(g auth.Grant, addr netip.Addr) admission.Viewer {
 // Seat finds a place for an authorised session, or closes it. Only viewers need a place; publishers
 // are held to the limits alone, and peers to nothing.
 func (s *Session) Seat(ctx context.Context, e session.Engine, g auth.Grant, role lite.Role) (ok bool) {
-	s.viewer = viewerOf(g, s.Request.Remote.Addr())
+	s.viewer = s.table.aliases.resolve(viewerOf(g, s.Request.Remote.Addr()))
 	kind := kindOf(g, role)
 	reason := s.table.count(s, kind, false)
 	if kind == sessionlog.Viewer {

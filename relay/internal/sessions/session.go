@@ -29,6 +29,8 @@ type Session struct {
 	ready  func()           // ends its count among Table.Setups
 	viewer admission.Viewer // who asks for a place; set by Seat
 
+	alias *alias // of viewer, for the current token; nil = none; guarded by table.aliases
+
 	status atomic.Pointer[Status]
 	used   usedPaths
 }
@@ -72,6 +74,7 @@ func (s *Session) From() string {
 // End removes the session and gives back its place.
 func (s *Session) End() {
 	s.table.admitter.leave(time.Now(), s.viewer, s.ID)
+	s.table.aliases.retire(s)
 	s.ready()
 	s.table.remove(s)
 }

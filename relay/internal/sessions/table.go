@@ -33,6 +33,7 @@ type Table struct {
 	Tiers         *Tiers
 	Arrivals      *Arrivals
 	Refusals      *Refusals
+	Renewals      *Renewals
 	Subscriptions session.Slots // of all clients together
 
 	Setups   *Pending // sessions whose SETUP or authorisation is under way
@@ -47,6 +48,7 @@ type Table struct {
 	admitter  admitter
 	storms    throttle.Lines // about refused handshakes
 	seats     seatRule
+	aliases   aliases
 	responses responses
 	run       string // random prefix of the ids of this run's session records
 	lastID    atomic.Uint64
@@ -63,7 +65,7 @@ type Table struct {
 // New makes the table of a relay. cfg returns the configuration in force.
 func New(cfg func() *conf.Relay, log *slog.Logger) *Table {
 	t := &Table{
-		Tiers: newTiers(), Arrivals: newArrivals(cfg()), Refusals: newRefusals(),
+		Tiers: newTiers(), Arrivals: newArrivals(cfg()), Refusals: newRefusals(), Renewals: newRenewals(),
 		Setups: newPending(), Requests: newPending(), Fetches: newPending(),
 		Overlap: admission.Overlap,
 		storms:  throttle.Lines{Every: time.Minute},

@@ -54,6 +54,8 @@ type Peer struct {
 	mu       sync.Mutex // guards counters until Serve has begun
 	counters *atomic.Pointer[core.Counters]
 
+	decisions decisions // that a new token can reverse
+
 	replayFetches chan struct{} // a token for each fetch of a replay that we have open
 
 	warnSilent, warnSurplus, warnFlattened, warnNoStream sync.Once
@@ -168,12 +170,18 @@ func (p *Peer) Finish(ctx context.Context) {
 	p.Conn.Close(core.CodeNoError, "")
 }
 
-// Pull runs a subscription for a track, and ends the track if that fails.
-func (p *Peer) Pull(w *moq.TrackWriter, run func(context.Context, *moq.TrackWriter) error, breakOff func(ingress.Breakable, error) bool) {
+// Pull runs a subscription for a track of the peer's broadcast at path, and ends the track if that fails.
+func (p *Peer) Pull(w *moq.TrackWriter, path string, run func(context.Context, *moq.TrackWriter) error, breakOff func(ingress.Breakable, error) bool) {
 	ok := p.Work.Begin(func(ctx context.Context) {
 		if ctx.Err() != nil {
 			w.Lose(moq.ErrClosed)
-		} else if err := run(ctx, w); err != nil {
+			return
+		}
+		if p.followsTokens() { // the subscription can outlast the announcement
+			_, release := p.Publishing(path)
+			defer release()
+		}
+		if err := run(ctx, w); err != nil {
 			p.CountTimeout(err)
 			breakOff(w, err)
 		}

@@ -1,0 +1,142 @@
+package moqlite
+
+import (
+	"bufio"
+	"context"
+	"errors"
+	"fmt"
+	"math"
+	"strings"
+	"time"
+
+	"github.com/moqmesh/moqmesh/internal/renewal"
+	"github.com/moqmesh/moqmesh/moq"
+	"github.com/moqmesh/moqmesh/moq/session/core"
+	"github.com/moqmesh/moqmesh/moq/session/internal/peering"
+	"github.com/moqmesh/moqmesh/moq/wire"
+	"github.com/moqmesh/moqmesh/moq/wire/lite"
+)
+
+// These numbers belong to our extension for renewing a token; docs/reference/protocols.md has its format. A client opens
+// the stream only if the relay's SETUP has the parameter.
+const (
+	paramRenewal                 = 0x6d6d01
+	streamToken  lite.BidiStream = 0x2d71
+)
+
+// maxRefusal is the length of the longest reason in a tokenAnswer, in bytes.
+const maxRefusal = 1024
+
+// withRenewal adds paramRenewal, with the value 1, to an encoded SETUP.
+func withRenewal(setup []byte, v lite.Version) []byte {
+	enc := v.Encoding()
+	framed := wire.NewReader(enc, setup)
+	params := wire.NewReader(enc, framed.Bytes(lite.MaxSetup))
+	b := enc.AppendVarint(nil, params.Varint()+1)
+	b = append(b, params.Rest()...)
+	b = enc.AppendString(enc.AppendVarint(b, paramRenewal), "\x01")
+	return enc.PrefixLength(b, 0)
+}
+
+// offersRenewal reports whether the body of a valid SETUP has paramRenewal.
+func offersRenewal(body []byte, v lite.Version) bool {
+	r := wire.NewReader(v.Encoding(), body)
+	for range r.Count(lite.MaxParams) {
+		id, value := r.Varint(), r.Bytes(lite.MaxSetup)
+		if id == paramRenewal {
+			return string(value) == "\x01"
+		}
+	}
+	return false
+}
+
+// tokenAnswer is the relay's only message on a token stream.
+type tokenAnswer struct {
+	refusal string        // "" = the token is accepted
+	expires time.Duration // until the session is closed, in whole milliseconds; 0 = never, or unknown
+}
+
+func (m tokenAnswer) append(b []byte, enc wire.Encoding) []byte {
+	start := len(b)
+	b = enc.AppendString(b, wire.CutText(m.refusal, maxRefusal))
+	b = enc.AppendVarint(b, uint64(m.expires.Milliseconds()))
+	return enc.PrefixLength(b, start)
+}
+
+// decodeTokenAnswer ignores further bytes, which later versions may add.
+func decodeTokenAnswer(body []byte, enc wire.Encoding) (m tokenAnswer, err error) {
+	r := wire.NewReader(enc, body)
+	m.refusal = r.String(maxRefusal)
+	m.expires = time.Duration(min(r.Varint(), math.MaxInt64/uint64(time.Millisecond))) * time.Millisecond
+	return m, r.Err()
+}
+
+// serveToken answers a token stream.
+func (s *Session) serveToken(ctx context.Context, q *request) {
+	r := wire.NewReader(s.v.Encoding(), q.body)
+	token := r.String(renewal.MaxToken)
+	if err := r.Close(); err != nil {
+		s.refuse(q, err)
+		return
+	}
+	ctx, leave := s.untilClosed(ctx, q)
+	defer leave()
+	var answer tokenAnswer
+	err := s.peer.Present(ctx, renewal.Presentation{Tokens: []string{token}})
+	if refusal, ok := errors.AsType[*renewal.Refusal](err); ok {
+		answer.refusal = refusal.Error()
+	} else if err != nil {
+		q.reject(err)
+		return
+	}
+	answer.expires = s.peer.Expires()
+	if s.send(q, q.class, answer.append(nil, s.v.Encoding())) == nil {
+		closeAfterMessage(q)
+	}
+}
+
+// presentToken is a [renewal.Present].
+func (s *Session) presentToken(ctx context.Context, token string) (left time.Duration, err error) {
+	ctx, cancel := context.WithTimeoutCause(ctx, s.peer.Config.Limits.Request, moq.ErrTimeout)
+	defer cancel()
+	if _, err := s.PeerSetup(ctx); err != nil {
+		return 0, err
+	}
+	if !s.peerRenews {
+		return 0, renewal.ErrUnsupported
+	}
+	stream, err := s.peer.OpenRequest(ctx)
+	if err != nil {
+		return 0, fmt.Errorf("open token stream: %w", err)
+	}
+	abort := func() {
+		stream.Reset(core.StreamCancelled)
+		stream.Stop(core.StreamCancelled)
+	}
+	defer abort()
+	defer context.AfterFunc(ctx, abort)()
+	answer, err := s.exchangeToken(stream, token)
+	if err != nil {
+		return 0, err
+	}
+	if answer.refusal != "" {
+		code, _, _ := strings.Cut(answer.refusal, ":")
+		return 0, &renewal.Refusal{Code: code}
+	}
+	return answer.expires, nil
+}
+
+func (s *Session) exchangeToken(stream core.Stream, token string) (tokenAnswer, error) {
+	enc := s.v.Encoding()
+	stream.SetPriority(peering.ControlUrgency)
+	b := streamToken.Append(nil, s.v)
+	b = enc.PrefixLength(enc.AppendString(b, token), len(b))
+	if err := s.send(stream, core.ClassSession, b); err != nil {
+		return tokenAnswer{}, fmt.Errorf("send token: %w", err)
+	}
+	body, err := lite.ReadBody(bufio.NewReaderSize(stream, 128), s.v, nil)
+	if err != nil {
+		return tokenAnswer{}, fmt.Errorf("read the answer to a token: %w", err)
+	}
+	return decodeTokenAnswer(body, enc)
+}
