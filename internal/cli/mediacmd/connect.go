@@ -34,7 +34,7 @@ a token in MOQ_JWT, where other users of the machine cannot see it.
 
 // severalAbout is what the help of commands that take several relays adds to it.
 const severalAbout = `For several relays repeat URL, or separate them by spaces in MOQ_CONNECT.
-`
+` + renewalAbout
 
 var listOfURLs = regexp.MustCompile(`,\s*(https?|moqt|wss?|tcp|tls|unix)://`)
 
@@ -50,6 +50,8 @@ type Connection struct {
 	several   bool     // the command takes more than one relay
 	others    []string // URLs of those after the first
 	jwt       string
+	jwtFile   string // see addRenewal
+	renewAt   string
 	Protocols []string
 	tls       certs.ClientConfig
 	verbose   bool
@@ -75,6 +77,7 @@ func AddConnection(f *cli.FlagSet) *Connection {
 func addRelays(f *cli.FlagSet) *Connection {
 	c := AddConnection(f)
 	c.several = true
+	c.addRenewal()
 	return c
 }
 
@@ -149,14 +152,6 @@ func (c *Connection) link(ctx context.Context, role lite.Role, once bool, stderr
 	if once && len(c.others) > 0 {
 		return nil, c.flags.UsageErrorf("--once goes with one relay only")
 	}
-	var urls []string
-	for _, relay := range append([]string{c.URL}, c.others...) {
-		target, err := c.withToken(relay)
-		if err != nil {
-			return nil, err
-		}
-		urls = append(urls, target)
-	}
 	var err error
 	cfg := client.Config{
 		Origin: moq.NewOrigin(session.RandomID(), moq.NewCache(cacheBytes)),
@@ -166,6 +161,17 @@ func (c *Connection) link(ctx context.Context, role lite.Role, once bool, stderr
 
 		FailUntrusted: true,
 		Initial:       250 * time.Millisecond,
+	}
+	if err := c.configureRenewal(&cfg); err != nil {
+		return nil, err
+	}
+	var urls []string
+	for _, relay := range append([]string{c.URL}, c.others...) {
+		target, err := c.withToken(relay)
+		if err != nil {
+			return nil, err
+		}
+		urls = append(urls, target)
 	}
 	if cfg.Versions, err = protocol.ParseVersions(c.Protocols); err != nil {
 		return nil, c.flags.UsageErrorf("--protocol: %w", err)
