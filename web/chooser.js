@@ -16,10 +16,10 @@
 //
 // It connects to all relays of the list at once, or to as many as the API says, and plays from the first
 // that answers; the others are timed, so that the next is known when this one dies, fills up or leaves. A session that is replaced
-// while it still works goes on until the next one has brought a frame.
+// while it still works goes on until the next one has brought a frame. A new token needs no new session if the player sets link.renew.
 
 import { clock } from "./chooser/clock.js";
-import { renewIn } from "./chooser/credential.js";
+import { claims, isFinal, renewIn, retryIn } from "./chooser/credential.js";
 import * as network from "./chooser/dial.js";
 import { Link } from "./chooser/link.js";
 import { BEAT, Probe } from "./chooser/probe.js";
@@ -69,6 +69,7 @@ const ABSENCE = 30_000;
  * @property {import("./chooser/steering.js").Steering} [steering] the order of the relays matters
  * @property {string} [token] for the relays
  * @property {number} [expires_at] when the token does, in seconds since 1970
+ * @property {number} [ends_at] the end that no renewal passes, likewise; none = there is none
  * @property {string} [stream] id of the stream at whose API the seat is
  * @property {string} [relay_cert_sha256] hashes of certificates to trust, in hex, separated by commas */
 
@@ -103,6 +104,8 @@ export class Chooser extends EventTarget {
   #refusal = /** @type {Error | null} */ (null); // by which the API took the seat; another is to be had
   #renewing = /** @type {Promise<void> | null} */ (null);
   #shown = /** @type {Link | null} */ (null); // that the last relay event was about
+  #presenting = /** @type {WeakSet<Link>} */ (new WeakSet()); // whose relay has not answered a new token yet
+  #declined = /** @type {WeakMap<Link, string>} */ (new WeakMap()); // the token that the relay has not taken in that session
   #quit = new AbortController();
   #options;
 
@@ -121,6 +124,19 @@ export class Chooser extends EventTarget {
   /** The relays as the API listed them last. */
   get relays() {
     return this.#descriptor.relays;
+  }
+
+  /** Whether the token lasts until the end that no renewal passes. */
+  get final() {
+    return isFinal(this.#descriptor);
+  }
+
+  /** Goes on with a token that the page has got itself. @param {string} token */
+  setToken(token) {
+    const { expires_at: _expires, ends_at: _ends, ...rest } = this.#descriptor;
+    this.#descriptor = { ...rest, token };
+    this.#refusal = null;
+    this.#scheduleRenewal();
   }
 
   /** Connects and stays connected until close. Throws when the API says that the seat is gone, unless that came of the
@@ -167,7 +183,12 @@ export class Chooser extends EventTarget {
     this.#listedAt = this.#seen = this.#now();
     this.#away = false;
     this.#refusal = null;
-    if (this.#options.api) this.#renewAt = this.#now() + Math.max(renewIn(descriptor, this.#options.clock.wall()), SOONEST);
+    this.#scheduleRenewal();
+  }
+
+  #scheduleRenewal() {
+    const { api, clock } = this.#options;
+    this.#renewAt = !api || this.final ? Infinity : this.#now() + Math.max(renewIn(this.#descriptor, clock.wall()), SOONEST);
   }
 
   /** Times relays. Returns when the preferred one has answered, whose transport is kept if it is to be used, or when none has.
@@ -277,7 +298,19 @@ export class Chooser extends EventTarget {
       if (this.#descriptor.relays.some(({ url }) => url !== link.relay.url)) return { why: "silent" };
       this.#unanswered = now;
     }
-    return link.token === this.#descriptor.token ? null : { why: "renewed" };
+    return link.token === this.#descriptor.token || this.#present(link) ? null : { why: "renewed" };
+  }
+
+  /** Presents the new token in a link's session. Returns false if it takes a new session, because the relay does not accept
+   * the token there, or the API's new list calls for another relay. @param {Link} link */
+  #present(link) {
+    const { token } = this.#descriptor;
+    if (this.#presenting.has(link)) return true;
+    if (!token || !link.renew || this.#declined.get(link) === token) return false;
+    if (this.#options.api && !this.#relays.keeps(this.#now(), link.relay)) return false;
+    this.#presenting.add(link);
+    link.renew(token).then(() => { link.token = token; }, () => this.#declined.set(link, token)).then(() => this.#presenting.delete(link));
+    return true;
   }
 
   /** Asks the relay when frames are overdue. Returns whether it has failed to answer. @param {Link} link */
@@ -359,12 +392,16 @@ export class Chooser extends EventTarget {
   }
 
   async #ask() {
+    const { token } = this.#descriptor;
     try {
-      this.#take(await (this.#refusal ? this.#seat() : this.#options.api.refresh(this.#descriptor.token)));
+      const descriptor = await (this.#refusal ? this.#seat() : this.#options.api.refresh(token));
+      if (token !== this.#descriptor.token) return this.#scheduleRenewal(); // the page has set another in the meantime
+      this.#take(descriptor);
       this.#tell("token", { token: this.#descriptor.token });
       const { relays, ahead } = this.#descriptor, unknown = this.#relays.unmeasured(relays.slice(0, ahead));
       if (unknown.length > 0) this.#probe(unknown, false);
     } catch (err) {
+      if (token !== this.#descriptor.token) return this.#scheduleRenewal();
       if (!GONE.includes(err.status)) return this.#askAgain();
       const lost = err.status === INVALID || (err.status === ENDED && (this.#away || this.#absent(this.#now())));
       if (this.#refusal || !lost) return this.#stop(new Failure("the seat is gone", { cause: this.#refusal ?? err }));
@@ -374,7 +411,9 @@ export class Chooser extends EventTarget {
   }
 
   #askAgain() {
-    this.#renewAt = this.#now() + RETRY;
+    const { token = "", expires_at } = this.#descriptor;
+    const left = Number(claims(token)?.exp ?? expires_at) * 1000 - this.#options.clock.wall();
+    this.#renewAt = this.#now() + (this.#refusal ? RETRY : retryIn(left));
     if (this.#refusal && this.#links.length === 0) this.#tell("waiting", { full: false, waitMs: RETRY });
   }
 

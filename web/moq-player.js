@@ -138,7 +138,7 @@ export class MoqPlayer extends BaseElement {
     return seat;
   }
 
-  /** Connects with another credential. The screen stays, and with it the position. @param {Pass} pass */
+  /** Goes on with another credential. The screen stays, and with it the position. @param {Pass} pass */
   #setPass(pass) {
     if (pass.token === this.#pass.token) return; // the page may pass a renewal back
     this.#pass = pass;
@@ -147,6 +147,7 @@ export class MoqPlayer extends BaseElement {
     const seat = this.#seat;
     queueMicrotask(() => { // the source may be about to change, too
       if (this.#stale || seat !== this.#seat || this.#over.signal.aborted) return;
+      if (!this.#previous && seat.adopt(this.#pass)) return;
       if (this.#previous) seat.close();
       this.#previous ??= seat;
       (this.#seat = this.#makeSeat()).run();
@@ -469,7 +470,7 @@ export class MoqPlayer extends BaseElement {
     const sought = this.#seeking && !seeking;
     [this.#size, this.#duration, this.#seeking] = [size, duration, this.#seeking && seeking];
     if (state === "offline" && before !== state) seat.explain(); // a relay announces nothing that the token may not read
-    this.#text = fill(this.#words[state], { name: seat.name, position: seat.position, reason: state === "unsupported" ? screen.failures.video : seat.reason });
+    this.#text = fill(this.#words[state === "expired" && seat.accessEnded ? "accessEnded" : state], { name: seat.name, position: seat.position, reason: state === "unsupported" ? screen.failures.video : seat.reason });
     this.#awake.wanted = playing && (this.#hls ? output.size[0] > 0 : tracks.qualities.length > 0) && !document.hidden;
     const over = state === "ended" || !this.#hls && screen.film.ended && !screen.rewind.playback;
     this.#showCaptions();

@@ -5,11 +5,13 @@
 //
 // docs/reference/embedding.md lists its attributes, properties and events.
 
+import { API } from "./api.js";
 import { Broadcast } from "./broadcast.js";
 import { adoptProperties, BaseElement, define, reflect } from "./element.js";
 import { Panel } from "./publish/panel.js";
 import { missing, open, release } from "./publish/source.js";
 import { Studio } from "./publish/studio.js";
+import { Tokens } from "./publish/tokens.js";
 import { serve } from "./publish/uplink.js";
 import { serveAll } from "./publish/uplinks.js";
 import { sources } from "./sources.js";
@@ -18,11 +20,12 @@ import { sources } from "./sources.js";
 const DEVICES = ["camera", "microphone", "facing", "height"];
 
 export class MoqPublisher extends BaseElement {
-  static observedAttributes = ["muted", ...DEVICES];
+  static observedAttributes = ["muted", "token", ...DEVICES];
   #made = /** @type {Panel | null} */ (null);
   #studio = /** @type {Studio | null} */ (null);
   #over = new AbortController();
   #previewed = /** @type {Promise<MediaStream | null> | null} */ (null);
+  #tokens = new Tokens();
   #kind = "";
   #busy = false;
   #list = async () => this.#panel.offer(await navigator.mediaDevices.enumerateDevices());
@@ -30,6 +33,7 @@ export class MoqPublisher extends BaseElement {
   constructor() {
     super();
     adoptProperties(this);
+    this.#tokens.set(this.token); // attributes that are set during an upgrade cause no callback
   }
 
   connectedCallback() {
@@ -48,6 +52,7 @@ export class MoqPublisher extends BaseElement {
 
   /** @param {string} name @param {string | null} before @param {string | null} now */
   attributeChangedCallback(name, before, now) {
+    if (name === "token" && before !== now) this.#tokens.set(this.token);
     if (DEVICES.includes(name) && this.#previewed && before !== now) this.preview();
     if (this.#studio) this.#studio.muted = this.muted;
     if (this.#made) this.#made.muted = this.muted;
@@ -59,6 +64,8 @@ export class MoqPublisher extends BaseElement {
   set also(value) { reflect(this, "also", value); }
   get token() { return this.getAttribute("token") ?? ""; }
   set token(value) { reflect(this, "token", value); }
+  get api() { return this.getAttribute("api") ?? ""; }
+  set api(value) { reflect(this, "api", value); }
   get certificate() { return this.getAttribute("certificate") ?? ""; }
   set certificate(value) { reflect(this, "certificate", value); }
   get camera() { return this.getAttribute("camera") ?? ""; }
@@ -128,6 +135,7 @@ export class MoqPublisher extends BaseElement {
       this.#panel.say("Connecting…");
       const quit = new AbortController(); // after the viewers have been told
       const ended = new Promise((end) => { over.signal.addEventListener("abort", end); });
+      if (this.api) this.#renewTokens(quit.signal);
       const uplinks = urls.map((url, i) => serve.bind(null, url, { ...this.#access, ...(i > 0 && { webSocket: undefined }) }, broadcast, quit.signal));
       const served = serveAll(uplinks, (kind) => this.#connected(kind));
       await Promise.race([served, ended]).finally(async () => {
@@ -182,7 +190,13 @@ export class MoqPublisher extends BaseElement {
   get #access() {
     const at = (/** @type {string} */ name) => this.getAttribute(name) ?? undefined, socket = at("websocket");
     const webSocket = socket === undefined ? undefined : () => new URL(socket, location.href).href.replace(/^http/, "ws");
-    return { token: at("token"), hashes: at("certificate")?.split(","), webSocket };
+    return { tokens: this.#tokens, hashes: at("certificate")?.split(","), webSocket };
+  }
+
+  /** Renews the token at the control API until signal aborts. @param {AbortSignal} signal */
+  #renewTokens(signal) {
+    const api = new API(new URL(this.api, location.href).href);
+    this.#tokens.keepFresh(api, signal, (token) => this.dispatchEvent(new CustomEvent("token", { detail: { token } })));
   }
 
   /** The addresses in src and also, and the broadcast that they name. */

@@ -8,6 +8,7 @@
 
 import { Reader, Writer } from "./bytes.js";
 import { Connection, dial } from "./qmux/connection.js";
+import { offersRenewal, renew } from "./renewal.js";
 import { openEither, VERSION } from "./transport.js";
 
 // Stream types (moq-lite, section 4).
@@ -193,6 +194,8 @@ export class Session {
   #next = 0; // subscribe id
   #hop = 1 + Math.floor(Math.random() * (Number.MAX_SAFE_INTEGER - 1)); // our identity
   #published;
+  #noteSetup = /** @type {(offersRenewal: boolean) => void} */ (() => {});
+  #renews = /** @type {Promise<boolean>} */ (new Promise((note) => { this.#noteSetup = note; })); // by the relay's SETUP
 
   /** @param {WebTransport | Connection} transport
    * @param {{ publish?: import("./broadcast.js").Broadcast }} [options] publish: what the relay may ask for; such a session
@@ -227,6 +230,14 @@ export class Session {
     // Not awaited: that ends with the relay's acknowledgement, which a refusal travels with, and Chromium can crash if a page
     // opens a stream just as its session is closed.
     writer.close().catch(() => {});
+  }
+
+  /** Replaces the session's token without interrupting it, and resolves with the milliseconds until it expires; Infinity =
+   * never, or unknown. Otherwise it throws, and the session keeps its token. The error has the name NotSupportedError if the
+   * relay cannot renew, and NotAllowedError, with the reason as its code, if the relay refuses the token.
+   * @param {string} token @returns {Promise<number>} */
+  renew(token) {
+    return renew(token, this.#renews, (request) => this.#ask(request));
   }
 
   /** Follows what is announced below prefix: each name, without the prefix, with whether it
@@ -365,7 +376,9 @@ export class Session {
 
   /** @param {Reader} reader */
   async #acceptGroup(reader) {
-    if ((await reader.varint()) !== GROUP) return reader.cancel();
+    const type = await reader.varint();
+    if (type === SETUP) this.#noteSetup(await reader.message().then(offersRenewal).catch(() => false));
+    if (type !== GROUP) return reader.cancel();
     const header = await reader.message();
     const track = this.#tracks.get(header.varint());
     const group = new Group(reader, header.varint());

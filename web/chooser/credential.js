@@ -8,6 +8,12 @@ const SETUP = 1, PATH = 2;
 /** The share of a token's life after which another is fetched. */
 const RENEW = 0.8;
 
+/** A short token is renewed so many milliseconds before it expires, or halfway through. That leaves time for retries. */
+const MARGIN = 10_000;
+
+/** The bounds of the wait after a renewal has failed, in milliseconds. */
+const MIN_RETRY = 1000, MAX_RETRY = 5000;
+
 /** In how many milliseconds to renew a token that has just come. Its own times say how long it lives; the
  * clock of this machine, which may be wrong, can only shorten that.
  * @param {{ token?: string, expires_at?: number }} descriptor expires_at: in seconds since 1970
@@ -16,7 +22,26 @@ export function renewIn({ token = "", expires_at }, wall) {
   const { iat, exp = expires_at } = claims(token);
   if (exp === undefined) return Infinity;
   const left = exp * 1000 - wall, whole = iat === undefined ? left : (exp - iat) * 1000;
-  return RENEW * (left > 0 && left < whole ? left : Math.max(whole, 0));
+  const life = left > 0 && left < whole ? left : Math.max(whole, 0);
+  return Math.min(RENEW * life, Math.max(life - MARGIN, life / 2));
+}
+
+/** In how many milliseconds to try again after a renewal has failed. @param {number} left until the token expires */
+export function retryIn(left) {
+  return left > 0 ? Math.min(Math.max(left / 4, MIN_RETRY), MAX_RETRY) : MAX_RETRY;
+}
+
+/** Whether a token lasts until the end that no renewal passes.
+ * @param {{ token?: string, expires_at?: number, ends_at?: number }} descriptor times in seconds since 1970 */
+export function isFinal({ token = "", expires_at, ends_at }) {
+  return Boolean(ends_at) && Number(claims(token)?.exp ?? expires_at) >= Number(ends_at);
+}
+
+/** Whether two tokens of the control API are for the same seat. @param {string} a @param {string} b */
+export function sameSeat(a, b) {
+  const [first, second] = [a, b].map((token) => /** @type {{ sub?: unknown, jti?: unknown } | null} */ (claims(token)));
+  const stream = (/** @type {unknown} */ id) => String(id).split(".")[0];
+  return Boolean(first?.sub) && first?.sub === second?.sub && stream(first?.jti) === stream(second?.jti);
 }
 
 /** What a JWT says, unverified: that is the relay's business. @returns {{ iat?: number, exp?: number }} */

@@ -14,6 +14,9 @@ export class Link {
   /** Set it to a function that makes the relay answer, such as Session.ping: a dead relay is then left within a second.
    * @type {(() => Promise<unknown>) | undefined} */
   ping;
+  /** Set it to Session.renew: a new token is then presented in this session, and no other is opened.
+   * @type {((token: string) => Promise<unknown>) | undefined} */
+  renew;
 
   /** @param {import("./relays.js").Relay} relay @param {WebTransport} transport
    * @param {{ began: number, token?: string, heard: (link: Link, live: boolean) => void }} of the chooser */

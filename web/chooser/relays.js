@@ -81,6 +81,12 @@ export class Relays {
     return open.find((e) => e.relay.url === current.url) ?? open.find((e) => e.relay.region === current.region);
   }
 
+  /** Whether a viewer would choose its relay again after a renewal. @param {number} now @param {Relay} current */
+  keeps(now, current) {
+    const choice = this.stay(now, current) ?? this.#order(now).find((e) => e.until <= now);
+    return !choice || choice.relay.url === current.url;
+  }
+
   /** The best relay that may be asked now, or how long to wait until one may.
    * @param {number} now
    * @param {number} [random] from 0 to 1: makes the wait for relays that cannot be reached half as long, up to half as long again.

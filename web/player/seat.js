@@ -3,6 +3,7 @@
 import { visit } from "../addresses.js";
 import { API } from "../api.js";
 import { Chooser } from "../chooser.js";
+import { sameSeat } from "../chooser/credential.js";
 import { sources } from "../sources.js";
 import { askDenial, tokenDenial } from "./denial.js";
 import { Pass } from "./pass.js";
@@ -30,6 +31,8 @@ export class Seat {
   /** The place in the queue, and why there is no seat. */
   position = 0;
   reason = "";
+  /** Whether the token has lasted until the end that no renewal passes, and is no longer accepted. */
+  accessEnded = false;
   #options;
   #pass;
   #over = new AbortController();
@@ -62,6 +65,7 @@ export class Seat {
         const chooser = byAPI ? await this.#byAPI() : this.#bySource();
         if (signal.aborted) return;
         this.#chooser = chooser;
+        this.accessEnded = false;
         chooser.addEventListener("relay", (event) => this.#served(/** @type {CustomEvent} */ (event).detail));
         chooser.addEventListener("waiting", (event) => this.#wait(/** @type {CustomEvent} */ (event).detail));
         chooser.addEventListener("token", (event) => this.#renewed(/** @type {CustomEvent} */ (event).detail.token));
@@ -71,11 +75,23 @@ export class Seat {
         this.obstacle = "refused";
         this.reason = /** @type {Error} */ (err).message;
         const invalid = this.#pass.token && /** @type {{ status?: number }} */ (err).status === 401;
-        if (byAPI) this.denial = invalid ? tokenDenial(this.#pass.token, Date.now()) : null;
+        this.accessEnded = Boolean(invalid && this.#chooser?.final);
+        if (byAPI) this.denial = this.accessEnded ? "expired" : invalid ? tokenDenial(this.#pass.token, Date.now()) : null;
         this.#options.tell("refused", err);
         await new Promise((wake) => { setTimeout(wake, AGAIN * (0.5 + Math.random())); }); // a crowd does not return at once
       }
     }
+  }
+
+  /** Goes on with another token in the open session. Returns false if it takes a new seat. @param {Pass} pass */
+  adopt(pass) {
+    if (!this.session || !this.#chooser || !this.#direct && !sameSeat(this.#pass.token, pass.token)) return false;
+    this.#pass = pass;
+    if (this.#direct) this.#direct.token = pass.token;
+    this.denial = null;
+    this.#asked = -Infinity;
+    this.#chooser.setToken(pass.token);
+    return true;
   }
 
   close() {

@@ -21,6 +21,7 @@ export const WORDS = {
   unauthorized: "You need a token to watch this",
   rejected: "The relay does not accept your token",
   expired: "Your token has expired",
+  accessEnded: "Your access has ended",
   forbidden: "Your token is not for this broadcast",
   unsupported: "This browser cannot play the video ({reason})",
   refused: "Cannot play: {reason}",

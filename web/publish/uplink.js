@@ -1,11 +1,10 @@
 // Keeps a broadcast connected to its relay.
 
-import { setPath, withToken } from "../chooser/credential.js";
-import { open } from "../chooser/dial.js";
-import { Session } from "../moq.js";
+import { claims } from "../chooser/credential.js";
+import { connect, followTokens } from "./connection.js";
 
-/** Milliseconds: how long a relay may take to connect, and the waits between attempts. */
-const PATIENCE = 10_000, FIRST = 500, LONGEST = 10_000;
+/** The waits between attempts, in milliseconds. */
+const FIRST = 500, LONGEST = 10_000;
 
 /** The code of a session whose token the relay does not take. */
 const UNAUTHORIZED = 2;
@@ -13,30 +12,22 @@ const UNAUTHORIZED = 2;
 export class Refused extends Error {}
 
 /** Serves a broadcast until signal aborts. Throws if the relay does not allow it.
- *
- * A relay cannot refuse an announcement, only a session. So the session's path is the whole name, and the broadcast has none. The
- * path goes into SETUP, because a page does not learn why the request for a WebSocket was refused.
- * @param {string} url of the relay, with the name as its path @param {import("../chooser/dial.js").Options} access
+ * @param {string} url of the relay, with the name as its path
+ * @param {import("../chooser/dial.js").Options & { tokens: import("./tokens.js").Tokens }} access
  * @param {import("../broadcast.js").Broadcast} broadcast @param {AbortSignal} signal
  * @param {(kind: "WebTransport" | "WebSocket" | "") => void} connected is told over what; "" = not any more */
-export async function serve(url, access, broadcast, signal, connected) {
+export async function serve(url, { tokens, ...access }, broadcast, signal, connected) {
   const over = new Promise((end) => { signal.addEventListener("abort", end); });
-  const relay = Object.assign(new URL(url), { pathname: "/" });
+  const dial = (/** @type {string} */ token) => connect(url, { ...access, token }, broadcast, signal);
   for (let wait = FIRST; !signal.aborted; wait = Math.min(2 * wait, LONGEST)) {
     try {
-      const transport = await open(relay.href, { ...access, patience: PATIENCE });
-      setPath(transport, withToken(url, access.token));
-      const asked = broadcast.asked(transport);
-      const session = new Session(transport, { publish: broadcast });
-      session.setup().catch(() => {}); // closed says why
-      over.then(() => session.close());
-      asked.then(() => {
-        if (!signal.aborted) connected(session.kind);
+      const first = await dial(tokens.current);
+      first.accepted.then(() => {
+        if (!signal.aborted) connected(first.session.kind);
         wait = FIRST;
       });
-      // A relay that is leaving serves until the next session is there.
-      const end = await Promise.race([session.closed, session.goingAway.then(() => null), over]);
-      if (end?.closeCode === UNAUTHORIZED) throw new Refused("You are not allowed to publish under this name. Check the name and the token.");
+      const last = await followTokens(first, tokens, dial), end = await last.ended;
+      if (end?.closeCode === UNAUTHORIZED && last.token === tokens.current) refuse(end.reason, last.token);
     } catch (err) {
       if (err instanceof Refused) throw err;
     }
@@ -44,4 +35,17 @@ export async function serve(url, access, broadcast, signal, connected) {
     connected("");
     await Promise.race([over, new Promise((wake) => { setTimeout(wake, wait * (0.8 + 0.4 * Math.random())); })]);
   }
+}
+
+/** Throws, unless only the session's grant has expired and the relay may give another.
+ * @param {string | undefined} reason with which the relay has closed the session @param {string} token */
+function refuse(reason, token) {
+  if (reason === "expired" && !hasExpired(token)) return;
+  if (reason === "expired" || reason === "token-expired") throw new Refused("Your token has expired, so you are no longer allowed to publish.");
+  throw new Refused("You are not allowed to publish under this name. Check the name and the token.");
+}
+
+/** @param {string} token */
+function hasExpired(token) {
+  return (claims(token)?.exp ?? Infinity) * 1000 <= Date.now() + 1000;
 }

@@ -16,7 +16,7 @@ declare module "react" {
         controls?: "none";
         words?: Partial<MoqPlayer["words"]>;
       };
-      "moq-publisher": Props<MoqPublisher> & Strings<"share" | "camera" | "microphone"> & {
+      "moq-publisher": Props<MoqPublisher> & Strings<"api" | "share" | "camera" | "microphone"> & {
         height?: number;
         source?: "camera" | "screen";
         facing?: "user" | "environment";

@@ -462,3 +462,35 @@ test("steering: a renewal moves nobody to a cheaper region, but a failure does",
   v.kill("a2");
   assert.equal(await v.watch(3000), "on b 50 ms failover");
 });
+
+/** A viewer whose API counts its renewals, and adds to its answers what extra returns. */
+function renewingViewer(relays, extra = () => ({})) {
+  const v = new Viewer(relays, { refresh: async () => ({ ...v.descriptor(++v.renewals + 1), ...extra() }), report: async () => {} });
+  v.renewals = 0;
+  return v;
+}
+
+test("a new token is presented in the session, and takes a new one if that fails", async () => {
+  const v = renewingViewer({ only: { rtt: 20 } }), presented = [];
+  await v.watch(1000);
+  v.sessions[0].renew = async (next) => {
+    if (presented.push(next) > 1) throw new Error("refused");
+  };
+  await v.watch(84_000);
+  assert.deepEqual([presented, v.dialled, v.sessions[0].token], [[token(2)], ["only"], token(2)]);
+  await v.watch(8000); // the second token expires with the first
+  assert.deepEqual([presented.length, v.dialled.length, v.sessions.map((link) => link.token)], [2, 2, [token(3)]]);
+});
+
+test("a renewal leaves a relay that the API no longer lists", async () => {
+  const v = renewingViewer({ near: { rtt: 20 }, far: { rtt: 90 } }, () => ({ relays: [{ url: url("far"), id: "far" }] }));
+  await v.watch(1000);
+  v.sessions[0].renew = async () => {};
+  assert.match(await v.watch(90_000), /^on far/);
+});
+
+test("a token that has reached its end is not renewed", async () => {
+  const v = renewingViewer({ only: { rtt: 20 } }, () => ({ ends_at: 1100 }));
+  await v.watch(300_000);
+  assert.deepEqual([v.renewals, v.chooser.final], [1, true]);
+});

@@ -52,3 +52,8 @@ test("a client's first stream carries the token, however it is cut, and the othe
   const sent = (await Promise.all(streams)).map((bytes) => hex(new Uint8Array(bytes)));
   assert.deepEqual(sent, [`010e02${path}030102`, ROLE]);
 });
+
+test("a short token is renewed with time to spare", () => {
+  const waits = [10, 30, 50].map((life) => renewIn({ token: jwt({ iat: 1000, exp: 1000 + life }) }, 1_000_000));
+  assert.deepEqual(waits, [5000, 20_000, 40_000]);
+});

@@ -309,3 +309,26 @@ test("a fetch that is cancelled does not look complete", async () => {
     assert.equal((await request.reader.read()).done, true);
   }
 });
+
+const RENEWING_SETUP = "010a02050103806d6d010101";
+
+test("a token is presented where the relay offers that", async () => {
+  const transport = new FakeTransport(), session = new Session(transport);
+  const accepted = session.renew("t");
+  transport.group(RENEWING_SETUP);
+  const request = await transport.request();
+  assert.equal(request.text, "6d71020174");
+  request.answer("0500800f4240");
+  assert.equal(await accepted, 1_000_000);
+
+  const refused = session.renew("t");
+  (await transport.request()).answer(`0604${hex(Buffer.from("a: b"))}00`);
+  await assert.rejects(refused, { name: "NotAllowedError", code: "a" });
+});
+
+test("a relay that does not offer renewal gets no token", async () => {
+  const transport = new FakeTransport(), session = new Session(transport);
+  transport.group("010701806d6d000103"); // as 0.4.0 has it
+  await assert.rejects(session.renew("t"), { name: "NotSupportedError" });
+  assert.equal(transport.requests.length, 0);
+});

@@ -10,6 +10,8 @@ export class MoqPublisher extends HTMLElement {
     get also(): string;
     set token(value: string);
     get token(): string;
+    set api(value: string);
+    get api(): string;
     set certificate(value: string);
     get certificate(): string;
     set camera(value: string);

@@ -18,6 +18,8 @@ export class Seat {
     /** The place in the queue, and why there is no seat. */
     position: number;
     reason: string;
+    /** Whether the token has lasted until the end that no renewal passes, and is no longer accepted. */
+    accessEnded: boolean;
     /** The newest session, and when it began; null: there is none. */
     get session(): {
         transport: WebTransport;
@@ -26,6 +28,8 @@ export class Seat {
     get relays(): import("../chooser/relays.js").Relay[];
     /** Takes a seat and plays, again and again, until close. */
     run(): Promise<void>;
+    /** Goes on with another token in the open session. Returns false if it takes a new seat. @param {Pass} pass */
+    adopt(pass: Pass): boolean;
     close(): void;
     /** Asks the relay of src why nothing comes, unless it was asked a moment ago. */
     explain(): Promise<void>;

@@ -20,6 +20,7 @@ export namespace WORDS {
     let unauthorized: string;
     let rejected: string;
     let expired: string;
+    let accessEnded: string;
     let forbidden: string;
     let unsupported: string;
     let refused: string;
