@@ -75,9 +75,12 @@ func TestShortTokens(t *testing.T) {
 	later := time.Now().Add(time.Hour)
 	at := issue("publisher", later)
 	goLive(t, camera, map[string]any{"src": at.URL + "/" + at.Broadcast, "certificate": at.RelayCertSHA256, "api": f.API, "token": at.Token})
-	data := []string{f.Origin.AccountURL(), "--name", at.Broadcast + "/data", "--tls-insecure", "--renew-at", f.API}
-	sender := testproc.Start(t, "sender", f.ClientCommand(issue("publisher", later).Token, append([]string{"publish", "--synthetic"}, data...)...))
-	reader := testproc.Start(t, "reader", f.ClientCommand(issue("viewer", later).Token, append([]string{"subscribe", "--json"}, data...)...))
+	command := func(kind string, args ...string) *testproc.Process {
+		args = append(args, f.Origin.AccountURL(), "--tls-insecure", "--renew-at", f.API)
+		return testproc.Start(t, args[0], f.ClientCommand(issue(kind, later).Token, args...))
+	}
+	sender := command("publisher", "publish", "--synthetic", "--name", at.Broadcast+"/data")
+	reader := command("viewer", "subscribe", "--json", "--name", at.Broadcast, "--track", "catalog.json")
 	end := time.Now().Add(watch).Truncate(time.Second)
 	viewer.Evaluate(t, fmt.Sprintf(`location.hash = "token=%s"`, issue("viewer", end).Token), nil)
 	awaitFrames(t, viewer)
