@@ -2,6 +2,8 @@ package moq
 
 import (
 	"cmp"
+	"maps"
+	"slices"
 	"sync"
 	"sync/atomic"
 	"time"
@@ -22,22 +24,45 @@ type Cache struct {
 	groups   atomic.Int64
 	evicted  atomic.Int64 // groups dropped to free memory
 	expired  atomic.Int64 // groups dropped because of their age
+	shed     atomic.Int64 // see CacheStats
 	unmerged atomic.Int64 // see CacheStats
 	head     int          // bytes of each payload that are stored; 0 = all
 
 	spawn   func(job func()) // see Origin.WakeWith; nil = none
 	sharing *sharing         // nil = it is not shared
 
-	mu    sync.Mutex
-	began time.Time  // of the first Advance
-	now   time.Time  // as of the last Advance
-	first cacheEntry // head of a ring of groups that can be dropped, least recently used first
-
-	replays     cacheEntry // the same for groups of replays
-	replayBytes int64      // their part of used
-
-	kept cacheEntry // the same for groups that were found to be the newest of their track
+	mu          sync.Mutex
+	began       time.Time             // of the first Advance
+	now         time.Time             // as of the last Advance
+	partitions  map[string]*partition // by account; a cache that is not shared has only ""
+	replayBytes int64                 // the part of used that belongs to replays
 }
+
+// partition holds the groups of one account, and exists while there are any. Guarded by Cache.mu.
+type partition struct {
+	account string
+	bytes   int64
+	first   cacheEntry // head of a ring of groups that can be dropped, least recently used first
+	replays cacheEntry // the same for groups of replays
+	kept    cacheEntry // the same for groups that were found to be the newest of their track
+}
+
+// partitionLocked returns the partition for the groups of a track.
+func (c *Cache) partitionLocked(t *Track) *partition {
+	account := c.sharing.accountOf(t)
+	p := c.partitions[account]
+	if p == nil {
+		p = &partition{account: account}
+		for _, head := range p.rings() {
+			head.prev, head.next = head, head
+		}
+		c.partitions[account] = p
+	}
+	return p
+}
+
+// rings returns the heads of all rings, in the order in which a full cache gives up their groups.
+func (p *partition) rings() [3]*cacheEntry { return [...]*cacheEntry{&p.replays, &p.first, &p.kept} }
 
 // replayShare is the part of a full cache, as a divisor, that replays can keep. A busy relay's cache is always full, so without
 // it every fetched group would be dropped as it arrives.
@@ -47,18 +72,16 @@ const replayShare = 8
 type cacheEntry struct {
 	prev, next *cacheEntry // nil if in none
 	group      *Group
+	partition  *partition
 	touched    time.Time
 	counted    int64 // bytes counted for the group; 0 = not in the cache
 	replay     bool
-	kept       bool // it is in Cache.kept
+	kept       bool // it is in partition.kept
 }
 
 // NewCache returns a cache of capacity bytes; 0 means unlimited.
 func NewCache(capacity int64) *Cache {
-	c := &Cache{}
-	c.first.prev, c.first.next = &c.first, &c.first
-	c.replays.prev, c.replays.next = &c.replays, &c.replays
-	c.kept.prev, c.kept.next = &c.kept, &c.kept
+	c := &Cache{partitions: make(map[string]*partition)}
 	c.capacity.Store(capacity)
 	return c
 }
@@ -103,11 +126,19 @@ type CacheStats struct {
 	Evicted  int64 // dropped to free memory
 	Expired  int64 // dropped because of their age
 	Unmerged int64 // objects that did not become frames: they came too late, or their group had broken off
+	Ceiling  int64 // bytes, see [Cache.Share]; 0 = the cache is not shared
+	Shed     int64 // the evicted groups that the ceiling dropped while they were in use
 }
 
 // Stats returns the current statistics.
 func (c *Cache) Stats() CacheStats {
+	var ceiling int64
+	if c.sharing != nil {
+		ceiling = c.sharing.ceiling.Load()
+	}
 	return CacheStats{
+		Shed:     c.shed.Load(), // first, so that it never exceeds Evicted
+		Ceiling:  ceiling,
 		Capacity: c.capacity.Load(),
 		Used:     c.used.Load(),
 		Groups:   c.groups.Load(),
@@ -123,30 +154,32 @@ func (c *Cache) charge(g *Group, bytes int64) {
 	e := &g.entry
 	if e.group == nil {
 		e.group, e.replay = g, g.track.b.IsReplay()
+		e.partition = c.partitionLocked(g.track)
 		c.groups.Add(1)
 	}
 	e.unlink()
 	c.countLocked(e, bytes)
 	e.touched = c.now
-	e.link(c.ring(e))
+	e.link(e.ring())
 	c.mu.Unlock()
 }
 
 // countLocked sets the bytes of an entry.
 func (c *Cache) countLocked(e *cacheEntry, bytes int64) {
 	c.used.Add(bytes - e.counted)
+	e.partition.bytes += bytes - e.counted
 	if e.replay {
 		c.replayBytes += bytes - e.counted
 	}
 	e.counted = bytes
 }
 
-// ring returns the head of the ring for an entry.
-func (c *Cache) ring(e *cacheEntry) *cacheEntry {
+// ring returns the head of the ring for an entry that can be dropped.
+func (e *cacheEntry) ring() *cacheEntry {
 	if e.replay {
-		return &c.replays
+		return &e.partition.replays
 	}
-	return &c.first
+	return &e.partition.first
 }
 
 // touch makes g the most recently used.
@@ -155,7 +188,7 @@ func (c *Cache) touch(g *Group) {
 	if e := &g.entry; e.counted > 0 {
 		e.unlink()
 		e.touched = c.now
-		e.link(c.ring(e))
+		e.link(e.ring())
 	}
 	c.mu.Unlock()
 }
@@ -165,7 +198,7 @@ func (c *Cache) keep(g *Group) {
 	c.mu.Lock()
 	if e := &g.entry; e.counted > 0 {
 		e.unlink()
-		e.link(&c.kept)
+		e.link(&e.partition.kept)
 		e.kept = true
 	}
 	c.mu.Unlock()
@@ -177,9 +210,9 @@ func (c *Cache) free(g *Group) {
 	if e := &g.entry; e.kept {
 		e.unlink()
 		if c.recentLocked(e) { // at the front it would shield the older ones
-			e.link(c.ring(e))
+			e.link(e.ring())
 		} else {
-			e.link(c.ring(e).next)
+			e.link(e.ring().next)
 		}
 	}
 	c.mu.Unlock()
@@ -192,6 +225,9 @@ func (c *Cache) release(g *Group) {
 		e.unlink()
 		c.countLocked(e, 0)
 		c.groups.Add(-1)
+		if e.partition.bytes == 0 {
+			delete(c.partitions, e.partition.account)
+		}
 	}
 	c.mu.Unlock()
 }
@@ -215,39 +251,63 @@ func (e *cacheEntry) link(before *cacheEntry) {
 func (c *Cache) Advance(now time.Time) {
 	c.mu.Lock()
 	c.began, c.now = cmp.Or(c.began, now), now
+	partitions := slices.Collect(maps.Values(c.partitions))
 	c.mu.Unlock()
 	expiry := c.clamp(CacheExpiry)
-	c.drop(&c.expired, ErrExpired, func(e *cacheEntry) bool { return now.Sub(cmp.Or(e.touched, c.began)) >= expiry })
+	for _, p := range partitions {
+		c.drop(p, &c.expired, ErrExpired, func(e *cacheEntry) bool { return now.Sub(cmp.Or(e.touched, c.began)) >= expiry })
+	}
+	if c.sharing != nil {
+		c.sharing.stalled.Store(false)
+	}
 	c.enforce()
 }
 
 // enforce drops groups until the cache is below its capacity, if possible. It takes track locks, so
 // call it without any.
 func (c *Cache) enforce() {
-	if limit := c.capacity.Load(); limit > 0 && c.used.Load() > limit {
-		c.drop(&c.evicted, ErrEvicted, func(e *cacheEntry) bool { return c.used.Load() > limit && !c.recentLocked(e) })
+	limit := c.capacity.Load()
+	full := limit > 0 && c.used.Load() > limit
+	if c.sharing == nil {
+		if full {
+			c.trim(limit)
+		}
+		return
 	}
-	if c.sharing != nil && c.used.Load() > c.sharing.ceiling {
-		c.shed()
+	if full {
+		c.trimShared(limit)
+	}
+	if c.used.Load() > c.sharing.ceiling.Load() {
+		c.enforceCeiling()
 	}
 }
 
-// drop removes groups while due returns true, the least recently used first. The newest groups of
-// live tracks stay. Each group that is checked leaves the ring, so it is not checked again until it
-// is used.
-func (c *Cache) drop(counter *atomic.Int64, reason error, due func(*cacheEntry) bool) {
-	for g := c.victim(due); g != nil; g = c.victim(due) {
+// trim fits a cache that is not shared to its capacity.
+func (c *Cache) trim(capacity int64) {
+	c.mu.Lock()
+	p := c.partitions[""]
+	c.mu.Unlock()
+	if p != nil {
+		c.drop(p, &c.evicted, ErrEvicted, func(*cacheEntry) bool { return c.used.Load() > capacity })
+	}
+}
+
+// drop removes groups of a partition while due returns true, the least recently used first. due is
+// called with the cache's lock held. The newest groups of live tracks stay. Each group that is checked
+// leaves the ring, so it is not checked again until it is used.
+func (c *Cache) drop(p *partition, counter *atomic.Int64, reason error, due func(*cacheEntry) bool) {
+	for g := c.victim(p, due); g != nil; g = c.victim(p, due) {
 		if g.track.evict(g, reason) {
 			counter.Add(1)
 		}
 	}
 }
 
-// victim returns the least recently used group that can be dropped.
-func (c *Cache) victim(due func(*cacheEntry) bool) *Group {
+// victim returns the least recently used group of a partition that can be dropped.
+func (c *Cache) victim(p *partition, due func(*cacheEntry) bool) *Group {
 	c.mu.Lock()
 	defer c.mu.Unlock()
-	rings := [...]*cacheEntry{&c.first, &c.replays}
+	rings := [...]*cacheEntry{&p.first, &p.replays}
 	if c.replayBytes > c.capacity.Load()/replayShare {
 		rings[0], rings[1] = rings[1], rings[0]
 	}

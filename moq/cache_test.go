@@ -61,7 +61,8 @@ func TestCacheLooksOnceAtWhatMustStay(t *testing.T) {
 		one(t, w, 0, 0)
 	}
 	candidates := func() (n int) {
-		for e := b.cache.first.next; e != &b.cache.first; e = e.next {
+		head := &b.cache.partitions[""].first
+		for e := head.next; e != head; e = e.next {
 			n++
 		}
 		return n

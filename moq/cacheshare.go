@@ -2,10 +2,13 @@ package moq
 
 import (
 	"cmp"
-	"maps"
 	"slices"
 	"sync"
+	"sync/atomic"
 	"time"
+
+	"github.com/moqmesh/moqmesh/internal/share"
+	"github.com/moqmesh/moqmesh/moq/wire"
 )
 
 // recentFor is how long a shared cache keeps a group after it was last used, whatever other accounts write. The cache's clock
@@ -14,21 +17,39 @@ const recentFor = 3 * time.Second
 
 // sharing is how accounts share a cache.
 type sharing struct {
-	ceiling int64
+	ceiling atomic.Int64 // bytes
 	account func(path string) string
 	dropped func(account string, groups int)
 
-	mu sync.Mutex // held while groups are shed; it comes before the locks of tracks
+	stalled atomic.Bool // the capacity can evict nothing more before the next Advance
+	mu      sync.Mutex  // held while shares are enforced; it comes before the locks of tracks
 }
 
 // Share keeps the accounts of a cache from harming each other. Call it before the cache is used.
 //
-// The capacity then evicts only groups that have not been used for some seconds, and ceiling, in bytes, bounds all groups. At the
-// ceiling the accounts with the most lose theirs: first those of replays, then the least recently used, and last the newest of
-// their tracks, beginning with the largest. account is given the path of a broadcast, or "" if no origin has it. dropped reports
-// each loss. Neither may block or call back.
+// The capacity then evicts only groups that have not been used for some seconds, and ceiling, in bytes, bounds all groups. Both
+// take only from the accounts with the most. At the ceiling these lose first the groups of replays, then the least recently used,
+// and last the newest of their tracks, beginning with the largest. account is given the path of a broadcast, or "" if no origin
+// has it yet. dropped reports the loss of groups that were still in use. Neither may block or call back.
 func (c *Cache) Share(ceiling int64, account func(path string) string, dropped func(account string, groups int)) {
-	c.sharing = &sharing{ceiling: ceiling, account: account, dropped: dropped}
+	c.sharing = &sharing{account: account, dropped: dropped}
+	c.SetCeiling(ceiling)
+}
+
+// SetCeiling changes the ceiling of a shared cache, and does nothing to others. It takes effect with the next write or Advance.
+func (c *Cache) SetCeiling(bytes int64) {
+	if c.sharing != nil {
+		c.sharing.ceiling.Store(bytes)
+	}
+}
+
+// accountOf returns the account of a track; "" if the cache is not shared.
+func (s *sharing) accountOf(t *Track) string {
+	if s == nil {
+		return ""
+	}
+	path, _ := t.b.path.Load().(string)
+	return s.account(wire.JoinPath(path, t.key.Suffix))
 }
 
 // recentLocked reports whether only the ceiling may evict an entry.
@@ -36,87 +57,110 @@ func (c *Cache) recentLocked(e *cacheEntry) bool {
 	return c.sharing != nil && c.now.Sub(cmp.Or(e.touched, c.began)) < recentFor
 }
 
-// holding is what an account has in the cache.
-type holding struct {
-	bytes  int64
-	groups []sizedGroup // in the order of eviction
+// trimShared fits a shared cache to its capacity. It goes a little below that, so that not every write has to compare the accounts.
+func (c *Cache) trimShared(capacity int64) {
+	s := c.sharing
+	if s.stalled.Load() || !s.mu.TryLock() {
+		return
+	}
+	defer s.mu.Unlock()
+	level, above := c.divide(capacity - capacity/64)
+	for _, p := range above {
+		c.drop(p, &c.evicted, ErrEvicted, func(e *cacheEntry) bool { return p.bytes > level && !c.recentLocked(e) })
+	}
+	s.stalled.Store(c.used.Load() > capacity)
 }
 
-type sizedGroup struct {
-	*Group
-	bytes int64
-}
-
-// shed brings the cache an eighth below its ceiling, so that one look at all groups makes room for many more.
-func (c *Cache) shed() {
+// enforceCeiling brings the cache an eighth below its ceiling, so that one look at an account's groups makes room for many more.
+// Writers wait meanwhile.
+func (c *Cache) enforceCeiling() {
 	s := c.sharing
 	s.mu.Lock()
 	defer s.mu.Unlock()
-	if c.used.Load() <= s.ceiling {
+	ceiling := s.ceiling.Load()
+	if c.used.Load() <= ceiling {
 		return
 	}
-	holdings := c.holdings()
-	share := fairShare(slices.Collect(maps.Values(holdings)), s.ceiling/8*7)
-	for account, h := range holdings {
-		if n := h.shrink(share); n > 0 {
-			c.evicted.Add(int64(n))
-			s.dropped(account, n)
+	level, above := c.divide(ceiling / 8 * 7)
+	for _, p := range above {
+		evicted, inUse := c.holding(p).shrink(level)
+		c.evicted.Add(int64(evicted))
+		if inUse > 0 {
+			c.shed.Add(int64(inUse))
+			s.dropped(p.account, inUse)
 		}
 	}
 }
 
-func (c *Cache) holdings() map[string]*holding {
+// divide returns the most that each account can keep so that all fit into a total, and the partitions that have more.
+func (c *Cache) divide(total int64) (level int64, above []*partition) {
 	c.mu.Lock()
 	defer c.mu.Unlock()
-	all := make(map[string]*holding)
-	for _, head := range []*cacheEntry{&c.replays, &c.first, &c.kept} {
+	amounts := make([]int64, 0, len(c.partitions))
+	for _, p := range c.partitions {
+		amounts = append(amounts, p.bytes)
+	}
+	level = share.Level(amounts, total)
+	for _, p := range c.partitions {
+		if p.bytes > level {
+			above = append(above, p)
+		}
+	}
+	return level, above
+}
+
+// holding is a snapshot of a partition.
+type holding struct {
+	bytes  int64
+	groups []heldGroup // in the order of eviction
+}
+
+type heldGroup struct {
+	*Group
+	bytes  int64
+	recent bool
+}
+
+func (c *Cache) holding(p *partition) holding {
+	c.mu.Lock()
+	defer c.mu.Unlock()
+	h := holding{bytes: p.bytes}
+	for _, head := range p.rings() {
 		for e := head.next; e != head; e = e.next {
-			path, _ := e.group.track.b.path.Load().(string)
-			account := c.sharing.account(path)
-			if all[account] == nil {
-				all[account] = new(holding)
-			}
-			h := all[account]
-			h.bytes, h.groups = h.bytes+e.counted, append(h.groups, sizedGroup{e.group, e.counted})
+			h.groups = append(h.groups, heldGroup{e.group, e.counted, c.recentLocked(e)})
 		}
 	}
-	return all
+	return h
 }
 
-// fairShare returns the most that each can keep so that all fit into total (max-min fairness).
-func fairShare(all []*holding, total int64) int64 {
-	slices.SortFunc(all, func(a, b *holding) int { return cmp.Compare(a.bytes, b.bytes) })
-	left := total
-	for i, h := range all {
-		if share := left / int64(len(all)-i); h.bytes > share {
-			return share
-		}
-		left -= h.bytes
-	}
-	return total
-}
-
-// shrink drops groups until the holding is within a limit, and returns how many.
-func (h *holding) shrink(limit int64) (dropped int) {
-	var newest []sizedGroup
+// shrink drops groups until the holding is within a limit. It returns how many, and how many of those were recently used or the
+// newest of their tracks.
+func (h holding) shrink(limit int64) (dropped, inUse int) {
+	var newest []heldGroup
 	for _, g := range h.groups {
 		switch {
 		case h.bytes <= limit:
-			return dropped
+			return dropped, inUse
 		case g.track.evict(g.Group, ErrEvicted):
-			h.bytes, dropped = h.bytes-g.bytes, dropped+1
+			h.bytes -= g.bytes
+			dropped++
+			if g.recent {
+				inUse++
+			}
 		case g.snapshot().err != nil: // it has gone meanwhile
 			h.bytes -= g.bytes
 		default:
 			newest = append(newest, g)
 		}
 	}
-	slices.SortFunc(newest, func(a, b sizedGroup) int { return cmp.Compare(b.bytes, a.bytes) })
+	slices.SortFunc(newest, func(a, b heldGroup) int { return cmp.Compare(b.bytes, a.bytes) })
 	for _, g := range newest {
 		if h.bytes > limit {
 			g.track.dropGroup(g.Group, ErrEvicted)
-			h.bytes, dropped = h.bytes-g.bytes, dropped+1
+			h.bytes -= g.bytes
+			dropped++
+			inUse++
 		}
 	}
-	return dropped
+	return dropped, inUse
 }

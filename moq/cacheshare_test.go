@@ -68,3 +68,32 @@ func TestSharedCacheDropsReplaysFirst(t *testing.T) {
 		t.Errorf("live groups and those of another account's replay: %v, want all", got)
 	}
 }
+
+// Groups that nobody has used for a while are not lost to an account that keeps the cache above its capacity.
+func TestSharedCacheKeepsTheHistoryOfSmallAccounts(t *testing.T) {
+	c := newSharedCache(t)
+	small := c.publish("b/cam", 4, 5_000)
+	large := c.publish("c/cam", 8, 10_000)
+	c.cache.Advance(moved.Add(recentFor))
+	c.publish("a/cam", 5, 100_000)
+	c.cache.Advance(moved.Add(recentFor + time.Second))
+	if small() != 4 || large() != 3 || len(c.dropped) != 0 {
+		t.Errorf("the small account has %d of 4 groups, and the large one %d, want 3; reported %v", small(), large(), c.dropped)
+	}
+}
+
+func TestLoweredCeilingReportsOnlyGroupsInUse(t *testing.T) {
+	c := newSharedCache(t)
+	c.cache.SetCapacity(0)
+	left := c.publish("a/cam", 8, 100_000)
+	c.cache.SetCeiling(300_000)
+	c.cache.Advance(moved.Add(recentFor))
+	if s := c.cache.Stats(); left() != 2 || s.Evicted != 6 || s.Shed != 0 || len(c.dropped) != 0 {
+		t.Errorf("%d groups are left, want 2 and no report: %+v, %v", left(), s, c.dropped)
+	}
+	c.cache.SetCeiling(50_000)
+	c.cache.Advance(moved.Add(recentFor))
+	if s := c.cache.Stats(); s.Used != 0 || s.Shed != 1 || c.dropped["a"] != 1 || len(c.cache.partitions) != 0 {
+		t.Errorf("want the newest group dropped and reported, and nothing left: %+v, %v", s, c.dropped)
+	}
+}

@@ -8,7 +8,8 @@ type Heap struct {
 	Live uint64
 	// Collection is the number of that collection.
 	Collection uint64
-	// Beside is the memory of the runtime outside the heap, such as stacks.
+	// Beside is the memory of the runtime that holds no objects but counts against its limit, such as stacks, and the
+	// gaps between objects.
 	Beside uint64
 	// Percent is GOGC: how much the heap may grow until the next collection, relative to Live.
 	Percent uint64
@@ -21,7 +22,7 @@ func ReadHeap() Heap {
 	s := []metrics.Sample{
 		{Name: "/gc/heap/live:bytes"}, {Name: "/gc/cycles/total:gc-cycles"}, {Name: "/gc/gogc:percent"}, {Name: "/gc/gomemlimit:bytes"},
 		{Name: "/memory/classes/total:bytes"}, {Name: "/memory/classes/heap/free:bytes"}, {Name: "/memory/classes/heap/objects:bytes"},
-		{Name: "/memory/classes/heap/released:bytes"}, {Name: "/memory/classes/heap/unused:bytes"},
+		{Name: "/memory/classes/heap/released:bytes"},
 	}
 	metrics.Read(s)
 	h := Heap{Live: s[0].Value.Uint64(), Collection: s[1].Value.Uint64(), Percent: s[2].Value.Uint64(), Limit: s[3].Value.Uint64()}
