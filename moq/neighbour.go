@@ -1,6 +1,8 @@
 package moq
 
 import (
+	"maps"
+	"slices"
 	"sync/atomic"
 	"time"
 
@@ -16,6 +18,8 @@ type Neighbour struct {
 	paths map[string]struct{} // announced paths; guarded by o.mu
 	pulls map[string]int      // how often it pulls each announced path from us; guarded by o.mu
 	left  bool                // its supplies are removed as their paths are settled; guarded by o.mu
+
+	admits func(path string) bool // see AdmitWith; nil = all paths
 
 	trusted atomic.Bool  // the peer belongs to the cluster
 	flows   atomic.Int64 // monitored broadcasts that are pulled from it
@@ -56,10 +60,24 @@ func (n *Neighbour) SetLink(now time.Time, l route.Link) {
 // path must be clean (see wire.CleanPath). Invalid routes (with a loop, or too long) are ignored
 // until they change.
 func (n *Neighbour) Announce(now time.Time, path string, s Source, r route.Route) {
+	if n.admits != nil && !n.announces(path) && !n.admits(path) {
+		return
+	}
 	if len(r.Hops) > 1 {
 		n.relay.Store(true)
 	}
 	n.learn(now, path, supply{source: s}, r)
+}
+
+// AdmitWith sets a function that is asked about each new path of the peer, without the origin's lock. If it returns false, the
+// announcement is ignored. Call it before the first Announce.
+func (n *Neighbour) AdmitWith(admits func(path string) bool) { n.admits = admits }
+
+func (n *Neighbour) announces(path string) bool {
+	n.o.mu.Lock()
+	defer n.o.mu.Unlock()
+	_, ok := n.paths[path]
+	return ok
 }
 
 // Relays reports whether the peer has announced broadcasts of others. Then it is a relay, even
@@ -142,6 +160,13 @@ func (n *Neighbour) Offers() int {
 	n.o.mu.Lock()
 	defer n.o.mu.Unlock()
 	return len(n.paths)
+}
+
+// Offered returns the paths that the peer announces, in no order.
+func (n *Neighbour) Offered() []string {
+	n.o.mu.Lock()
+	defer n.o.mu.Unlock()
+	return slices.Collect(maps.Keys(n.paths))
 }
 
 // Leave removes the connection and all its announcements.

@@ -26,7 +26,8 @@ type governor struct {
 	beside     int64  // heap that was in use then, without the cache
 }
 
-// govern sets the capacity from cache.capacity, cache.headroom and the free memory.
+// govern sets the ceiling from the memory that the rest of the relay leaves, and the capacity from that, cache.capacity
+// and cache.headroom. A quarter of the ceiling is kept for the groups that arrive until the capacity can evict them.
 func (g *governor) govern(r *Relay) {
 	c := r.cfg.Load().Cache
 	r.cache.SetMaxAge(c.Duration)
@@ -36,7 +37,10 @@ func (g *governor) govern(r *Relay) {
 		return
 	}
 	used := r.cache.Stats().Used
-	bound := least(c.Capacity.Of(int64(mem.Total)), g.room(r.heap(), int64(mem.Total), used))
+	room := g.room(r.heap(), int64(mem.Total), used)
+	sessions, _ := r.accounts.Memory()
+	r.cache.SetCeiling(max(room, minCeiling(int64(mem.Total), sessions)))
+	bound := least(c.Capacity.Of(int64(mem.Total)), max(room/4*3, minCapacity))
 	r.cache.SetCapacity(capacity(bound, c.Headroom.Of(int64(mem.Total)), used, int64(mem.Available)))
 }
 
@@ -48,6 +52,10 @@ func (g *governor) room(h proc.Heap, total, used int64) int64 {
 	}
 	return max(int64(h.Room(uint64(total)))-g.beside, minCapacity)
 }
+
+// minCeiling returns what live groups may take of the memory, whatever the heap suggests. After a slow collection much garbage
+// counts as live, and viewers must not lose groups for that. sessions is the estimated memory of the accounts' sessions.
+func minCeiling(total, sessions int64) int64 { return max(total/2-sessions, total/4) }
 
 // minCapacity keeps a small cache useful, and different from 0, which is no bound.
 const minCapacity = 1 << 20

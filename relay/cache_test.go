@@ -77,7 +77,7 @@ func TestGovernorShrinksTheCache(t *testing.T) {
 	govern := func(available uint64) moq.CacheStats {
 		r.memory = func() (proc.Memory, error) { return proc.Memory{Total: 1 << 30, Available: available}, nil }
 		g.govern(r)
-		r.cache.Advance(time.Now()) // as keepCache does
+		r.cache.Advance(time.Now().Add(5 * time.Second)) // the groups are no longer in use
 		return r.cache.Stats()
 	}
 	if s := govern(200 << 20); s.Evicted != 0 || s.Used < before {
@@ -110,25 +110,34 @@ func TestCacheLeavesRoomForGarbage(t *testing.T) {
 	r.heap = func() proc.Heap { return heap }
 	var g governor
 	for _, tt := range []struct {
-		what       string
-		configured config.Amount
-		set        func()
-		want       int64 // MiB
+		what          string
+		configured    config.Amount
+		set           func()
+		want, ceiling int64 // MiB
 	}{
-		{"garbage may take as much as what is in use", config.Amount{Percent: 75}, func() {}, 200},
-		{"a bound that fits", config.Amount{Percent: 25}, func() {}, 100},
-		{"no bound", config.Amount{}, func() {}, 200},
-		{"sessions take 50 MiB", config.Amount{Percent: 75}, func() { heap.Live, heap.Collection = 50*mib, 1 }, 150},
-		{"what came since the last collection is the cache's", config.Amount{Percent: 75}, func() { heap.Live = 90 * mib }, 150},
-		{"a limit holds the garbage down", config.Amount{Percent: 75}, func() { heap.Limit = 360 * mib }, 265},
-		{"sessions take all", config.Amount{Percent: 75}, func() { heap.Live, heap.Collection = 500*mib, 2 }, 1},
+		{"garbage may take as much as what is in use", config.Amount{Percent: 75}, func() {}, 150, 200},
+		{"a bound that fits", config.Amount{Percent: 25}, func() {}, 100, 200},
+		{"no bound", config.Amount{}, func() {}, 150, 200},
+		{"sessions take 50 MiB", config.Amount{Percent: 75}, func() { heap.Live, heap.Collection = 50*mib, 1 }, 112, 200},
+		{"what came since the last collection is the cache's", config.Amount{Percent: 75}, func() { heap.Live = 90 * mib }, 112, 200},
+		{"a limit holds the garbage down", config.Amount{Percent: 75}, func() { heap.Limit = 360 * mib }, 198, 265},
+		{"sessions take all", config.Amount{Percent: 75}, func() { heap.Live, heap.Collection = 500*mib, 2 }, 1, 200},
 	} {
 		tt.set()
 		next := *r.cfg.Load()
 		next.Cache.Capacity = tt.configured
 		r.cfg.Store(&next)
-		if g.govern(r); r.cache.Stats().Capacity/mib != tt.want {
-			t.Errorf("%s: %d MiB, want %d", tt.what, r.cache.Stats().Capacity/mib, tt.want)
+		g.govern(r)
+		if s := r.cache.Stats(); s.Capacity/mib != tt.want || s.Ceiling/mib != tt.ceiling {
+			t.Errorf("%s: %d MiB below a ceiling of %d, want %d below %d", tt.what, s.Capacity/mib, s.Ceiling/mib, tt.want, tt.ceiling)
+		}
+	}
+}
+
+func TestSessionsLowerTheCeiling(t *testing.T) {
+	for sessions, want := range map[int64]int64{0: 500, 200: 300, 500: 250} {
+		if got := minCeiling(1000, sessions); got != want {
+			t.Errorf("minCeiling(1000, %d) = %d, want %d", sessions, got, want)
 		}
 	}
 }

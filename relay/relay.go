@@ -29,6 +29,7 @@ import (
 	"github.com/moqmesh/moqmesh/moq/wire/protocol"
 	"github.com/moqmesh/moqmesh/relay/auth"
 	"github.com/moqmesh/moqmesh/relay/conf"
+	"github.com/moqmesh/moqmesh/relay/internal/accounts"
 	"github.com/moqmesh/moqmesh/relay/internal/listener"
 	"github.com/moqmesh/moqmesh/relay/internal/ops"
 	"github.com/moqmesh/moqmesh/relay/internal/sessions"
@@ -71,6 +72,7 @@ type Relay struct {
 	tally    *auth.Tally                                             // of the service at auth.url
 	scopes   scopes
 	sessions *sessions.Table
+	accounts *accounts.Table
 	ops      *ops.Relay // nil before Listen
 
 	cluster      *cluster.Cluster
@@ -114,6 +116,7 @@ func New(cfg conf.Relay, opts Options) (*Relay, error) {
 		id = *cfg.Cluster.ID
 	}
 	r.cache, r.memory, r.heap = moq.NewCache(0), proc.ReadOwnMemory, proc.ReadHeap
+	r.shareAmongAccounts()
 	r.cache.Advance(r.started) // keepCache goes on with that
 	r.origin = moq.NewRoutedOrigin(route.Config{Self: id, MaxHops: cfg.Cluster.MaxHops, Linger: cfg.Cluster.Linger}, r.cache)
 	r.scopes.origin = r.origin
@@ -192,6 +195,7 @@ func (r *Relay) tasks() []task {
 		{"credential expiry", r.ops.Expiry().Run},
 		{"certificates of the authority", r.acme.Run},
 		{"cache", r.keepCache},
+		{"account limits", r.accounts.Watch},
 		{"admission", r.sessions.WatchLoad},
 		{"seats", r.sessions.WatchSeats},
 		{"routes", func(ctx context.Context) error { session.Keep(ctx, r.origin); return nil }},

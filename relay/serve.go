@@ -11,6 +11,7 @@ import (
 	"github.com/moqmesh/moqmesh/moq/transport"
 	"github.com/moqmesh/moqmesh/moq/wire/lite"
 	"github.com/moqmesh/moqmesh/relay/auth"
+	"github.com/moqmesh/moqmesh/relay/internal/accounts"
 	"github.com/moqmesh/moqmesh/relay/internal/sessions"
 	"github.com/moqmesh/moqmesh/relay/sessionlog"
 	"github.com/moqmesh/moqmesh/token"
@@ -53,11 +54,12 @@ type joining struct {
 	setup  lite.Setup
 
 	credential credential
+	account    accounts.Client
 }
 
 // join fills in j, and reports whether the session has got a place.
 func (r *Relay) join(ctx context.Context, s *sessions.Session, a *sessions.Arrival, j *joining) bool {
-	e, err := r.handshake(ctx, *a, s.Log, &j.credential)
+	e, err := r.handshake(ctx, *a, s.Log, j)
 	if err != nil {
 		r.sessions.Refusals.Add(sessions.RefusedSetup)
 		s.Log.Debug("handshake", "err", err)
@@ -73,7 +75,7 @@ func (r *Relay) join(ctx context.Context, s *sessions.Session, a *sessions.Arriv
 	return s.Seat(ctx, e, grant, setup.Role)
 }
 
-func (r *Relay) handshake(ctx context.Context, a sessions.Arrival, log *slog.Logger, c *credential) (session.Engine, error) {
+func (r *Relay) handshake(ctx context.Context, a sessions.Arrival, log *slog.Logger, j *joining) (session.Engine, error) {
 	if d := r.cfg.Load().Listen.Timeout; d > 0 {
 		var cancel context.CancelFunc
 		ctx, cancel = context.WithTimeout(ctx, d)
@@ -85,7 +87,8 @@ func (r *Relay) handshake(ctx context.Context, a sessions.Arrival, log *slog.Log
 	}
 	return session.Open(ctx, a.Conn, a.ALPN, r.versions, session.Config{
 		Server: true, Located: a.Request.Transport == "webtransport", Setup: setup,
-		Limits: clientLimits(r.cfg.Load()), Log: log, Counters: &r.sessions.Tiers.Get("").Counters, Authority: c,
+		Limits: clientLimits(r.cfg.Load()), Log: log, Counters: &r.sessions.Tiers.Get("").Counters,
+		Authority: &j.credential, Subscriptions: &j.account, OnJoin: j.account.OnJoin,
 	})
 }
 
@@ -151,6 +154,7 @@ func (r *Relay) runSession(ctx context.Context, s *sessions.Session, j *joining)
 		return err
 	}
 	defer leave()
+	defer r.limitAccount(s, &j.account)()
 	if s.Status().Kind == sessionlog.Publisher && g.Public && !access.NoSubscribe {
 		defer s.EndIdle(e)()
 		access.Reads = s.Reads(e)
@@ -175,7 +179,7 @@ func (r *Relay) begin(s *sessions.Session, j *joining) (access session.Access, l
 	}
 	access = r.access(g, j.setup)
 	access.Counting = &s.Counters
-	if g.Stream != "" || j.credential.renewable() {
+	if g.Stream != "" || j.credential.renewable() && !g.Peer { // no renewal changes the rights of a peer
 		s.Confine(&access)
 	}
 	return access, leave, nil

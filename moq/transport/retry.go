@@ -12,7 +12,7 @@ import (
 	"github.com/moqmesh/moqmesh/moq/session/core"
 )
 
-// retryPrefix starts the reason that a full relay gives. Milliseconds follow.
+// retryPrefix starts the reason that a full relay gives. Milliseconds follow, and perhaps a semicolon and an explanation.
 const retryPrefix = "full; retry-ms="
 
 // maxRetry bounds what a server can ask for. The reason of a refused handshake is not authenticated.
@@ -38,6 +38,7 @@ func RetryAfter(err error) (wait time.Duration, ok bool) {
 		reason = closed.Reason
 	}
 	digits, full := strings.CutPrefix(reason, retryPrefix)
+	digits, _, _ = strings.Cut(digits, ";")
 	ms, err := strconv.ParseUint(digits, 10, 32)
 	if !full || err != nil {
 		return 0, false

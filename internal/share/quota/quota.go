@@ -55,6 +55,11 @@ func (l *Lease) Grow(amount int64) bool {
 	return l.change(func() ([]*Lease, bool) { return l.quota.pool.Grow(l.account, l, amount), true })
 }
 
+// Put is Grow, and also makes the lease the last of its account to be evicted.
+func (l *Lease) Put(amount int64) bool {
+	return l.change(func() ([]*Lease, bool) { return l.quota.pool.Put(l.account, l, amount), true })
+}
+
 func (l *Lease) change(apply func() ([]*Lease, bool)) (ok bool) {
 	var evicted []*Lease
 	l.quota.mu.Lock()

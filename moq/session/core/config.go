@@ -5,6 +5,7 @@ import (
 	"math/rand/v2"
 
 	"github.com/moqmesh/moqmesh/internal/renewal"
+	"github.com/moqmesh/moqmesh/moq"
 	"github.com/moqmesh/moqmesh/moq/wire/lite"
 )
 
@@ -38,6 +39,14 @@ type Config struct {
 	Log *slog.Logger
 	// Counters can be shared by sessions; nil counts nothing.
 	Counters *Counters
+	// Subscriptions, if not nil, has to agree to each subscription of the peer, in addition to the limits. Give is called
+	// when one has ended. Neither method may block.
+	Subscriptions interface {
+		Take() bool
+		Give()
+	}
+	// OnJoin is called when the session has joined the origin, before the peer's first announcement. It can be nil.
+	OnJoin func(*moq.Neighbour)
 	// OnGoaway is called when the peer sends GOAWAY; it can be nil and must not block.
 	OnGoaway func(uri string)
 	// OnPayload is called when payload of a broadcast arrives in moq-lite, with the peer's path for it. It can be nil,

@@ -66,13 +66,13 @@ func (s *Session) room() (give func(), ok bool) {
 		s.peer.Counters().Limited.Over(core.LimitSubscriptions)
 		return nil, false
 	}
-	if !s.peer.Access.Subscriptions.Take() {
+	if !s.peer.TakeSubscription() {
 		s.subscriptions.Give()
 		s.peer.Counters().Limited.Over(core.LimitAll)
 		return nil, false
 	}
 	return func() {
-		s.peer.Access.Subscriptions.Give()
+		s.peer.GiveSubscription()
 		s.subscriptions.Give()
 	}, true
 }

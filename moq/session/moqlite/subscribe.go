@@ -22,11 +22,11 @@ func (s *Session) serveSubscribe(ctx context.Context, q *request) {
 		return
 	}
 	defer s.unclaim(m.ID)
-	if !s.peer.Access.Subscriptions.Take() {
+	if !s.peer.TakeSubscription() {
 		s.limit(q, core.LimitAll)
 		return
 	}
-	defer s.peer.Access.Subscriptions.Give()
+	defer s.peer.GiveSubscription()
 	defer s.pulling(ctx, m.Broadcast)(0)
 	defer s.peer.Pending.Add()() // before the publisher sees the demand, writes and finishes
 	v, err := s.subscribe(ctx, q, m)

@@ -27,6 +27,7 @@ func (r *Relay) State() admin.State {
 		RelayID: strconv.FormatUint(r.Origin.ID(), 10), Node: r.node(), Trouble: r.trouble(), Version: conf.Build, Started: r.Started.UTC(),
 		Publishers: map[string]int{}, Live: []string{}, Admission: r.Sessions.State().Admission,
 		Links: r.linkCount(), Refuses: r.refuses(), Peers: r.peerLinks(), Boundaries: true,
+		Shortages: r.Accounts.Shortages(time.Now()),
 	}
 	if store := cmp.Or(r.Certs, r.WebCerts); store != nil {
 		s.CertNames = store.Names()

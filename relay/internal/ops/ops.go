@@ -19,6 +19,7 @@ import (
 	"github.com/moqmesh/moqmesh/moq"
 	"github.com/moqmesh/moqmesh/relay/auth"
 	"github.com/moqmesh/moqmesh/relay/conf"
+	"github.com/moqmesh/moqmesh/relay/internal/accounts"
 	"github.com/moqmesh/moqmesh/relay/internal/listener"
 	"github.com/moqmesh/moqmesh/relay/internal/sessions"
 	"github.com/moqmesh/moqmesh/relay/sessionlog"
@@ -32,6 +33,7 @@ type Relay struct {
 	Started    time.Time
 	Draining   func() bool
 	Sessions   *sessions.Table
+	Accounts   *accounts.Table
 	SessionLog *sessionlog.Writer // nil = none
 	Origin     *moq.Origin
 	Cluster    *cluster.Cluster

@@ -228,6 +228,9 @@ func (p *Peer) Join(cost route.CostKind) *moq.Neighbour {
 		l.WireCost, l.Trusted, l.Watched, l.Stamp = cost, p.Access.Peer, p.Access.Watched, core.RandomID()
 	})
 	n := p.Link.Join(p.Access.Origin)
+	if p.Config.OnJoin != nil {
+		p.Config.OnJoin(n)
+	}
 	p.probeWhileUsed(n)
 	return n
 }
