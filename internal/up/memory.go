@@ -34,22 +34,23 @@ type MemorySettings struct {
 type claim struct {
 	part   string
 	least  int64 // bytes below which the part cannot work
-	weight int64 // the part's portion of what is left when all parts have their least
+	usual  int64 // bytes that the part gets on a server with 1 GiB
+	weight int64 // the part's portion of what is left when all parts have their usual share
 	fixed  config.Bytes
 }
 
-// claims returns the claims of all parts. The weights follow what a recorded stream with HLS viewers costs each part, so
-// that the parts fill up at about the same time.
+// claims returns the claims of all parts. The usual shares hold eight recorded streams of 8 Mbit/s with HLS viewers, whose live
+// windows cannot be shortened. The ingest gets more than the relay, because an archive repairs gaps from the ingest's copy.
 func (s MemorySettings) claims() []claim {
 	return []claim{
-		{plan.RelayPart, 64 * mib, 18, s.Relay},
-		{plan.IngestPart, 48 * mib, 20, s.Ingest},
-		{plan.ArchivePart, 80 * mib, 12, s.Archive},
-		{plan.HLSPart, 64 * mib, 32, s.HLS},
-		{plan.TranscodePart, 48 * mib, 20, s.Transcode},
-		{plan.ControlPart, 48 * mib, 3, s.Control},
-		{plan.MeterPart, 24 * mib, 1, s.Meter},
-		{frontPart, 32 * mib, 6, s.Front},
+		{plan.RelayPart, 48 * mib, 120 * mib, 20, s.Relay},
+		{plan.IngestPart, 48 * mib, 176 * mib, 21, s.Ingest},
+		{plan.ArchivePart, 96 * mib, 128 * mib, 14, s.Archive},
+		{plan.HLSPart, 48 * mib, 352 * mib, 24, s.HLS},
+		{plan.TranscodePart, 48 * mib, 96 * mib, 10, s.Transcode},
+		{plan.ControlPart, 48 * mib, 64 * mib, 3, s.Control},
+		{plan.MeterPart, 24 * mib, 24 * mib, 1, s.Meter},
+		{frontPart, 32 * mib, 64 * mib, 7, s.Front},
 	}
 }
 
@@ -86,19 +87,21 @@ func (s MemorySettings) total(host proc.Memory) (bytes int64, source string) {
 }
 
 // divide divides the memory of a host among the parts that run. Fixed shares come first. The other parts get their least,
-// and the rest by weight. If neither the host's memory nor a total is known, only the fixed shares are returned.
+// then grow towards their usual shares at the same pace, and get the rest by weight. If neither the host's memory nor a total is
+// known, only the fixed shares are returned.
 func (s MemorySettings) divide(host proc.Memory, running []string) (budget, error) {
 	var b budget
 	b.total, b.source = s.total(host)
 	claims := slices.DeleteFunc(s.claims(), func(c claim) bool {
 		return !slices.Contains(running, c.part) || b.total == 0 && c.fixed == 0
 	})
-	var needed, weights int64
+	var needed, wanted, weights int64
 	for _, c := range claims {
 		if c.fixed != 0 {
 			needed += int64(c.fixed)
 		} else {
 			needed += c.least
+			wanted += c.usual - c.least
 			weights += c.weight
 		}
 	}
@@ -106,10 +109,12 @@ func (s MemorySettings) divide(host proc.Memory, running []string) (budget, erro
 		return b, fmt.Errorf("not enough memory: the programs need %d MiB, including the shares set in [memory], but the budget is %d MiB (%s)",
 			needed/mib, b.total/mib, b.source)
 	}
+	growth := min(b.total-needed, wanted)
+	rest := b.total - needed - growth
 	for _, c := range claims {
 		bytes := int64(c.fixed)
 		if c.fixed == 0 {
-			bytes = c.least + (b.total-needed)/weights*c.weight
+			bytes = c.least + (c.usual-c.least)*growth/max(wanted, 1) + rest*c.weight/weights
 		}
 		b.shares = append(b.shares, memoryShare{c.part, bytes})
 	}

@@ -40,7 +40,7 @@ func TestMemoryTotal(t *testing.T) {
 func TestSharesAddUpToTheBudget(t *testing.T) {
 	random := rand.New(rand.NewPCG(1, 1))
 	for range 1000 {
-		s := MemorySettings{Total: config.Bytes(1024*mib + random.Int64N(64<<30))}
+		s := MemorySettings{Total: config.Bytes(920*mib + random.Int64N(16*mib<<random.IntN(13)))}
 		if random.IntN(2) == 0 {
 			s.Relay = config.Bytes(64*mib + random.Int64N(512*mib))
 		}
@@ -64,6 +64,19 @@ func TestSharesAddUpToTheBudget(t *testing.T) {
 		}
 		if sum > b.total || sum < b.total-mib {
 			t.Fatalf("the shares add up to %d: %v", sum, b)
+		}
+	}
+}
+
+// The manual has these figures.
+func TestSharesOfAServer(t *testing.T) {
+	for total, want := range map[config.Bytes]string{
+		512 * mib:  "relay 61, ingest 72, archive 102, hls 105, transcode 57, control 51, meter 24, front 38.",
+		1024 * mib: "relay 120, ingest 176, archive 128, hls 352, transcode 96, control 64, meter 24, front 64.",
+		2048 * mib: "relay 324, ingest 391, archive 271, hls 597, transcode 198, control 94, meter 34, front 135.",
+	} {
+		if b, err := (MemorySettings{Total: total}).divide(proc.Memory{}, serverParts); err != nil || !strings.HasSuffix(b.String(), want) {
+			t.Errorf("%v, %v; want %s", b, err, want)
 		}
 	}
 }

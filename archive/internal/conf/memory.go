@@ -15,12 +15,16 @@ type Memory struct {
 // maxTracks leaves streams for fetches: each track takes one of the 10,000 that a session has.
 const maxTracks = 9000
 
+// minCeiling holds the recent groups of eight streams of 8 Mbit/s. In a small archive, clips get less to make room for it.
+const minCeiling = 48 << 20
+
 // MemoryWithin divides the budget of a process. The defaults leave a quarter for tracks and connections.
 func (c Config) MemoryWithin(budget int64) Memory {
 	cache := cmp.Or(int64(c.Cache), min(max(budget/8, minCache), 128<<20))
+	clips := min(budget/5*2, budget/3*2-minCeiling, 1<<30)
 	return Memory{
-		Clips: cmp.Or(int64(c.Clips.Memory), min(max(budget/5*2, minClipMemory), 1<<30)),
-		Cache: cache, CacheCeiling: max(budget/4, cache/4*5),
+		Clips: cmp.Or(int64(c.Clips.Memory), max(clips, minClipMemory)),
+		Cache: cache, CacheCeiling: max(budget/4, cache/4*5, minCeiling),
 		Reads: min(budget/16, 64<<20), Indexes: min(budget/32, 256<<20), Tracks: int(min(budget/(256<<10), maxTracks)),
 	}
 }
