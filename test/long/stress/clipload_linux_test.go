@@ -146,16 +146,10 @@ func readSlowly(ctx context.Context, t *testing.T, body io.ReadCloser) {
 // capMemory puts a command into a new control group below ours, in the long form and where that is allowed. Otherwise it tells
 // the program of the cap by GOMEMLIMIT.
 func capMemory(t *testing.T, limit int, cmd *exec.Cmd) *exec.Cmd {
-	parent, file := "/sys/fs/cgroup"+submatch("/proc/self/cgroup", `(?m)^0::(.*)`), "memory.max"
-	if version1 := submatch("/proc/self/cgroup", `:memory:(.*)`); version1 != "" {
-		parent, file = "/sys/fs/cgroup/memory"+version1, "memory.limit_in_bytes"
-	}
-	if group := filepath.Join(parent, fmt.Sprint("moqmesh-test-", os.Getpid())); testtool.Long && os.Mkdir(group, 0o700) == nil {
-		t.Cleanup(func() { _ = os.Remove(group) })
-		if os.WriteFile(filepath.Join(group, file), []byte(strconv.Itoa(limit)), 0o600) == nil {
-			t.Log("the cap is a control group's " + file)
-			cmd.Path, cmd.Args = "/bin/sh", append([]string{"sh", "-c", `echo $$ >"$0/cgroup.procs" && exec "$@"`, group}, cmd.Args...)
-			return cmd
+	if testtool.Long {
+		if group, ok := testproc.NewMemoryCap(t, limit); ok {
+			t.Log("the cap is a cgroup")
+			return group.Confine(cmd)
 		}
 	}
 	t.Log("no control group: the cap is GOMEMLIMIT, and the peak RSS is checked")
