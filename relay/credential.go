@@ -44,7 +44,8 @@ type credential struct {
 // init is called once the session is authorised, before it is served.
 func (c *credential) init(r *Relay, s *sessions.Session, asked auth.Request, g auth.Grant) {
 	c.relay, c.session, c.request = r, s, asked
-	if c.token = r.decidingToken(asked, g); c.token != "" {
+	c.token = r.decidingToken(asked, g)
+	if c.token != "" {
 		c.limit, c.verifying = rate.NewLimiter(rate.Every(tokenInterval), tokenBurst), make(chan struct{}, 1)
 	}
 }

@@ -31,7 +31,8 @@ func (c *Connection) configureRenewal(cfg *client.Config) (err error) {
 		return c.flags.UsageErrorf("--jwt and --jwt-file exclude each other")
 	case c.jwtFile != "":
 		cfg.Renew = func(context.Context, string) (string, error) { return readToken(c.jwtFile) }
-		if c.jwt, err = readToken(c.jwtFile); err != nil {
+		c.jwt, err = readToken(c.jwtFile)
+		if err != nil {
 			return err
 		}
 	}
