@@ -1,6 +1,7 @@
 package controlcmd
 
 import (
+	"time"
 	"context"
 	"fmt"
 	"io"
@@ -203,8 +204,13 @@ func streamTokenMain(ctx context.Context, args []string, std cli.Streams) int {
 	c.withJSON()
 	encoder := c.flags.String("encoder", "", "`NAME` of the encoder, for the status of the stream and for webhooks")
 	region := c.flags.String("region", "", "`ID` of the region whose origin comes first, in place of the stream's")
+	renewable := body{}
+	c.flags.Var(limitFlag{renewable, "seconds", seconds, `a duration such as "30d"`}, "renewable-for", "`DURATION` for which its holder can renew the token, as \"moqmesh publish --renew-at\" does; default: none")
 	return c.one(ctx, args, std, 1, func(stream controlapi.StreamResource, _ []string) error {
 		body := body{}
+		if n, ok := renewable["seconds"].(int64); ok {
+			body["ends_at"] = time.Now().Unix() + n
+		}
 		if *encoder != "" { // older APIs refuse the field
 			body["encoder"] = *encoder
 		}
