@@ -100,7 +100,8 @@ func (b *clipBody) span(now time.Time, live bool) (r position.Range, err error) 
 		}
 		return p, nil
 	}
-	if r.From, err = read("from", &b.From); err != nil {
+	r.From, err = read("from", &b.From)
+	if err != nil {
 		return r, err
 	}
 	r.To, err = read("to", &b.To)

@@ -154,7 +154,8 @@ func (m *machine) divideMemory() (err error) {
 		running = append(running, part)
 	}
 	host, _ := proc.ReadMemory() // only Linux tells it; the budget then says that it is unknown
-	if m.budget, err = m.Memory.divide(host, running); err != nil {
+	m.budget, err = m.Memory.divide(host, running)
+	if err != nil {
 		return err
 	}
 	m.say("%v", m.budget)

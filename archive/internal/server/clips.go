@@ -41,10 +41,12 @@ func parseClipQuery(raw string) (q clipQuery, err error) {
 	if q.Get("run") != "" && q.Get("timeline") != "" {
 		return q, errors.New("want run or timeline, not both")
 	}
-	if q.from, err = position.Parse(q.Get("from")); err != nil {
+	q.from, err = position.Parse(q.Get("from"))
+	if err != nil {
 		return q, fmt.Errorf("from: %w", err)
 	}
-	if q.to, err = position.Parse(q.Get("to")); err != nil {
+	q.to, err = position.Parse(q.Get("to"))
+	if err != nil {
 		return q, fmt.Errorf("to: %w", err)
 	}
 	if q.partial, err = strconv.ParseBool(cmp.Or(q.Get("partial"), "0")); err != nil {

@@ -165,7 +165,8 @@ func (v *Shared) readScopes(ctx context.Context, q querier, last Shared) (err er
 	if v.Members, err = members(ctx, q); err != nil {
 		return err
 	}
-	if v.MemberReplays, err = memberReplays(ctx, q); err != nil {
+	v.MemberReplays, err = memberReplays(ctx, q)
+	if err != nil {
 		return err
 	}
 	v.Scopes, v.Suspended = nil, nil
