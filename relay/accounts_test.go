@@ -211,4 +211,12 @@ func TestLimitOnBitrate(t *testing.T) {
 		t.Errorf("the account's other publisher: %v", err)
 	}
 	r.expectLimited("account_bitrate", "1")
+
+	r.limit(token.Account{MaxPublishBPS: new(int64(8000))}) // so that the pause outlasts the test
+	burst, sendBurst := send("tn_x", "burst")
+	_ = sendBurst(1_000_000) // it may be closed before that has arrived
+	r.expectClosed(burst, 429, "more than its limit (8kbps)")
+	again := r.connect("tn_x", "pub")
+	again.publish(t, "burst", "video")
+	r.expectClosed(again, 429, "lower the bitrate, and return in")
 }

@@ -12,6 +12,8 @@ const (
 	burstTime = moq.CacheExpiry
 	// headroomTime is how much room an overflow leaves, for the key frames of the publishers that stay.
 	headroomTime = 3 * time.Second
+	// maxPause bounds how long an overflow keeps new publishers out.
+	maxPause = 5 * time.Minute
 	// wireOverhead is what connections carry for each byte of media, at most. The limit is on media, but connections are measured.
 	wireOverhead = 1.1
 )
@@ -19,16 +21,16 @@ const (
 // bucket is a leaky bucket. It keeps its level as a time, so that its rate can change at any moment.
 type bucket struct{ drainedAt time.Time }
 
-// add adds bytes at a rate in bit/s, and reports whether they fit. After an overflow the bucket stays nearly full, so a
-// publisher gains little by reconnecting.
-func (b *bucket) add(now time.Time, bytes uint64, rate int64) bool {
+// add adds bytes at a rate in bit/s, and returns how long the rate takes for those that do not fit; 0 = all do. After an overflow
+// the bucket stays nearly full.
+func (b *bucket) add(now time.Time, bytes uint64, rate int64) (excess time.Duration) {
 	level := max(b.drainedAt.Sub(now), 0).Seconds() + 8*float64(bytes)/wireOverhead/float64(max(rate, 1))
-	if level > burstTime.Seconds() {
-		b.drainedAt = now.Add(burstTime - headroomTime)
-		return false
+	if level <= burstTime.Seconds() {
+		b.drainedAt = now.Add(time.Duration(level * float64(time.Second)))
+		return 0
 	}
-	b.drainedAt = now.Add(time.Duration(level * float64(time.Second)))
-	return true
+	b.drainedAt = now.Add(burstTime - headroomTime)
+	return time.Duration(min(level-(burstTime-headroomTime).Seconds(), maxPause.Seconds()) * float64(time.Second))
 }
 
 func (b *bucket) emptyAt(now time.Time) bool { return !b.drainedAt.After(now) }

@@ -13,7 +13,7 @@ func TestBucket(t *testing.T) {
 	send := func(bytes uint64, seconds int) int {
 		for i := range seconds {
 			now = now.Add(time.Second)
-			if !b.add(now, bytes, rate) {
+			if b.add(now, bytes, rate) > 0 {
 				return i
 			}
 		}
@@ -37,7 +37,10 @@ func TestBucket(t *testing.T) {
 	if b.emptyAt(now) || !b.emptyAt(now.Add(burstTime)) {
 		t.Errorf("the bucket drains in %v", b.drainedAt.Sub(now))
 	}
-	if new(bucket).add(now, 1000, 0) {
-		t.Error("bytes fit into a limit of 0")
+	if got := new(bucket).add(now, 1000, 0); got != maxPause {
+		t.Errorf("at a limit of 0, bytes take %v", got)
+	}
+	if got := new(bucket).add(now, 110*bytesPerSecond, rate); got.Round(time.Second) != 73*time.Second {
+		t.Errorf("of 100 seconds' worth, %v do not fit; want 73s", got)
 	}
 }

@@ -3,6 +3,7 @@ package accounts
 import (
 	"fmt"
 	"maps"
+	"math"
 	"slices"
 	"time"
 
@@ -15,6 +16,14 @@ import (
 type sender struct {
 	publishers []*Client // in the order of their first announcements; guarded by Table.mu
 	bucket     bucket    // belongs to Watch
+	pause      pause     // guarded by Table.mu
+}
+
+// pause keeps new publishers out until the account's bitrate has paid for an overflow. Otherwise each new session would deliver
+// its backlog before it is closed.
+type pause struct {
+	until time.Time
+	rate  int64 // in bit/s; the pause ends when the limit changes
 }
 
 // publishers returns the open sessions of an account that have announced something, the oldest first.
@@ -25,8 +34,39 @@ func (t *Table) publishers(account string) []*Client {
 	if s == nil {
 		return nil
 	}
-	s.publishers = slices.DeleteFunc(s.publishers, func(c *Client) bool { return c.closed.Load() })
-	return slices.Clone(s.publishers)
+	return slices.DeleteFunc(slices.Clone(s.publishers), func(c *Client) bool { return c.closed.Load() })
+}
+
+// dropClosed forgets the sessions of an account that have ended, and returns them.
+func (t *Table) dropClosed(s *sender) (closed []*Client) {
+	t.mu.Lock()
+	defer t.mu.Unlock()
+	s.publishers = slices.DeleteFunc(s.publishers, func(c *Client) bool {
+		ended := c.closed.Load()
+		if ended {
+			closed = append(closed, c)
+		}
+		return ended
+	})
+	return closed
+}
+
+// pauseLeft returns for how long an account's new publishers are still refused at a limit.
+func (t *Table) pauseLeft(now time.Time, account string, rate int64) time.Duration {
+	t.mu.Lock()
+	defer t.mu.Unlock()
+	if s := t.senders[account]; s != nil && s.pause.rate == rate {
+		return s.pause.until.Sub(now)
+	}
+	return 0
+}
+
+func (t *Table) startPause(s *sender, p pause) {
+	t.mu.Lock()
+	defer t.mu.Unlock()
+	if p.rate != s.pause.rate || p.until.After(s.pause.until) {
+		s.pause = p
+	}
 }
 
 func (t *Table) addPublisher(c *Client) {
@@ -50,8 +90,12 @@ func (c *Client) OnJoin(n *moq.Neighbour) {
 // mayAnnounce reports whether the account has room for a broadcast, and closes the session if not: moq-lite has no message
 // that refuses an announcement. A second publisher of the same path, such as a standby, needs no room.
 func (c *Client) mayAnnounce(path string) bool {
-	c.announces.Do(func() { c.table.addPublisher(c) })
-	most := c.table.cfg.Limits(c.account).Broadcasts
+	limits := c.table.cfg.Limits(c.account)
+	c.announces.Do(func() { c.beginPublishing(limits.BPS) })
+	if c.closed.Load() {
+		return false
+	}
+	most := limits.Broadcasts
 	if most == nil {
 		return true
 	}
@@ -68,6 +112,18 @@ func (c *Client) mayAnnounce(path string) bool {
 	}
 	c.closeForBroadcasts(*most)
 	return false
+}
+
+// beginPublishing adds the client to its account's publishers, or closes it during a pause. rate is nil without a limit.
+func (c *Client) beginPublishing(rate *int64) {
+	if rate != nil {
+		if left := c.table.pauseLeft(time.Now(), c.account, *rate); left > 0 {
+			c.refuse(limitBitrate, session.CodeTooMany,
+				fmt.Sprintf("the account has sent more than its limit (%v): lower the bitrate, and return in %.0f s", config.Rate(*rate), math.Ceil(left.Seconds())))
+			return
+		}
+	}
+	c.table.addPublisher(c)
 }
 
 // countOffers returns an upper bound on the number of broadcasts, without listing them.
@@ -102,17 +158,28 @@ func (t *Table) review(now time.Time) {
 			enforceBroadcasts(publishers, *limits.Broadcasts)
 		}
 		bytes := measure(publishers)
-		if limits.BPS != nil && !s.bucket.add(now, bytes, *limits.BPS) {
-			closeForBitrate(publishers, *limits.BPS)
+		for _, c := range t.dropClosed(s) {
+			bytes += c.newBytes()
+		}
+		if limits.BPS != nil {
+			t.enforceBitrate(now, s, publishers, bytes, *limits.BPS)
 		}
 		t.forgetIfIdle(now, account, s)
+	}
+}
+
+// enforceBitrate counts the bytes that an account has sent. If they are too many, it closes one publisher and starts a pause.
+func (t *Table) enforceBitrate(now time.Time, s *sender, publishers []*Client, bytes uint64, rate int64) {
+	if excess := s.bucket.add(now, bytes, rate); excess > 0 {
+		t.startPause(s, pause{now.Add(excess), rate})
+		closeForBitrate(publishers, rate)
 	}
 }
 
 func (t *Table) forgetIfIdle(now time.Time, account string, s *sender) {
 	t.mu.Lock()
 	defer t.mu.Unlock()
-	if len(s.publishers) == 0 && s.bucket.emptyAt(now) {
+	if len(s.publishers) == 0 && s.bucket.emptyAt(now) && !now.Before(s.pause.until) {
 		delete(t.senders, account)
 	}
 }
@@ -137,9 +204,7 @@ func enforceBroadcasts(publishers []*Client, most int64) {
 // measure returns the bytes that publishers have sent since the last call, without those that announce nothing any more.
 func measure(publishers []*Client) (bytes uint64) {
 	for _, c := range publishers {
-		total := c.engine.Conn().Stats().BytesReceived
-		fresh := total - min(c.received, total)
-		c.received = total
+		fresh := c.newBytes()
 		c.recent /= 2
 		if c.offers > 0 {
 			c.recent += fresh
@@ -147,6 +212,14 @@ func measure(publishers []*Client) (bytes uint64) {
 		}
 	}
 	return bytes
+}
+
+// newBytes returns what the connection has received since the last call.
+func (c *Client) newBytes() uint64 {
+	total := c.engine.Conn().Stats().BytesReceived
+	fresh := total - min(c.received, total)
+	c.received = total
+	return fresh
 }
 
 // closeForBitrate closes the newest of the publishers that send at least half as much as the largest, so that an established
