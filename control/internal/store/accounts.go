@@ -49,6 +49,9 @@ type LimitError struct {
 }
 
 func (e *LimitError) Error() string {
+	if e.What == TranscodedLimit && e.Most == 0 {
+		return "the account may not transcode: an operator has to raise its max_transcoded_streams"
+	}
 	return fmt.Sprintf("the account has reached its limit of %d %s", e.Most, e.What)
 }
 

@@ -169,10 +169,7 @@ func (a *application) do(ctx context.Context, s step) error {
 	if s.method != http.MethodPost {
 		return nil
 	}
-	var made struct {
-		Scope, ID, Key string
-		MaxTranscoded  *int64 `json:"max_transcoded_streams"`
-	}
+	var made struct{ Scope, ID, Key string }
 	if err := json.Unmarshal(doc, &made); err != nil {
 		return fmt.Errorf("read the answer: %w", err)
 	}
@@ -187,9 +184,6 @@ func (a *application) do(ctx context.Context, s step) error {
 		_, err = fmt.Fprintln(file, made.Key)
 	case made.Key != "":
 		_, err = fmt.Fprintf(a.out, "    %s\n", made.Key)
-	}
-	if err == nil && made.MaxTranscoded != nil { // the API's limit for new accounts; the plan begins with none, as the file does
-		err = a.api.Account(made.Scope).Change(ctx, controlapi.Fields{"max_transcoded_streams": nil})
 	}
 	return err
 }

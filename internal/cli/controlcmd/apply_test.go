@@ -5,6 +5,8 @@ import (
 	"path/filepath"
 	"strings"
 	"testing"
+
+	"github.com/moqmesh/moqmesh/control/conf"
 )
 
 const applied = `# ours
@@ -97,6 +99,22 @@ func TestApplyAtTheLimit(t *testing.T) {
 			t.Fatal(err)
 		}
 		c.do("apply|--prune|" + file)
+	}
+}
+
+// TestApplyPermitsOnlyWantedTranscoding: the API forbids new accounts to transcode, and a file lifts that only by asking for it.
+func TestApplyPermitsOnlyWantedTranscoding(t *testing.T) {
+	api, key := startControl(t, func(c *conf.Control) { c.Account.Transcoding = false })
+	c, file := controlTool{t, api, key}, filepath.Join(t.TempDir(), "accounts.json")
+	if err := os.WriteFile(file, []byte(`{"accounts":[{"name":"A"},{"name":"B","streams":[{"namespace":"cam","transcode":true}]}]}`), 0o600); err != nil {
+		t.Fatal(err)
+	}
+	c.do("apply|" + file)
+	if again := c.do("apply|" + file); strings.Contains(again, "account \"") {
+		t.Errorf("the second run: %s", again)
+	}
+	if _, _, said := c.run("stream|create|cam|--account|A|--transcode"); !strings.Contains(said, "may not transcode") {
+		t.Errorf("an account that the file gave no permission: %s", said)
 	}
 }
 

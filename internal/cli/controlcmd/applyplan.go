@@ -149,11 +149,19 @@ func (d *difference) choice(field, had, want string) {
 	}
 }
 
+// transcodes reports whether the file wants a transcoded stream for the account, and so permits it to transcode.
+func (a wantedAccount) transcodes() bool {
+	return slices.ContainsFunc(a.Streams, func(s wantedStream) bool { return s.Transcode })
+}
+
 func (a wantedAccount) steps(had *existing) (steps []step) {
 	s := step{what: fmt.Sprintf("account %q", a.Name), account: a.Name}
 	if had == nil {
 		s.sign, s.method, s.path, s.secret = "+", http.MethodPost, "/v1/accounts", keyFileName(a.Name)
 		s.body = body{"name": a.Name}
+		if a.MaxTranscoded == nil && a.transcodes() { // the API may forbid that to new accounts
+			s.body["max_transcoded_streams"] = nil
+		}
 		steps = append(steps, s)
 		had = new(existing)
 		s.secret = ""
@@ -164,7 +172,9 @@ func (a wantedAccount) steps(had *existing) (steps []step) {
 	d.limit("max_month_bytes", had.MaxMonthBytes, (*int64)(a.MaxMonthBytes))
 	d.limit("max_recording_bytes", had.MaxRecordingBytes, (*int64)(a.MaxRecordingBytes))
 	d.limit("max_recording_age_s", had.MaxRecordingAgeS, (*int64)(a.MaxRecordingAgeS))
-	d.limit("max_transcoded_streams", had.MaxTranscoded, (*int64)(a.MaxTranscoded))
+	if forbidden := had.MaxTranscoded != nil && *had.MaxTranscoded == 0; !forbidden || a.MaxTranscoded != nil || a.transcodes() {
+		d.limit("max_transcoded_streams", had.MaxTranscoded, (*int64)(a.MaxTranscoded))
+	}
 	d.limit("max_broadcasts", had.MaxBroadcasts, (*int64)(a.MaxBroadcasts))
 	d.limit("max_publish_bps", had.MaxPublishBPS, (*int64)(a.MaxPublishBPS))
 	d.flag("one_viewer_per_seat", had.OneViewer, a.OneViewer)
