@@ -100,11 +100,17 @@ func (b *clipBody) span(now time.Time, live bool) (r position.Range, err error) 
 		}
 		return p, nil
 	}
+	if live && b.To == "" && strings.HasPrefix(strings.TrimSpace(b.From), "-") { // "the last five minutes" end now
+		b.To = "-0"
+	}
 	r.From, err = read("from", &b.From)
 	if err != nil {
 		return r, err
 	}
 	r.To, err = read("to", &b.To)
+	if err == nil && r.Reversed() {
+		err = problem(http.StatusBadRequest, "from is not before to")
+	}
 	return r, err
 }
 

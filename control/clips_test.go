@@ -11,13 +11,13 @@ import (
 
 func TestClipOfALiveRecordingDoesNotMove(t *testing.T) {
 	at := time.Date(2027, 1, 2, 12, 0, 0, 0, time.UTC)
-	for live, want := range map[bool]position.Position{
-		true:  {Set: true, Date: at.Add(-5 * time.Minute)},
-		false: {Set: true, Offset: 5 * time.Minute, FromEnd: true},
+	for live, want := range map[bool]position.Range{
+		true:  {From: position.Position{Set: true, Date: at.Add(-5 * time.Minute)}, To: position.Position{Set: true, Date: at}},
+		false: {From: position.Position{Set: true, Offset: 5 * time.Minute, FromEnd: true}},
 	} {
 		asked := clipBody{From: "-5m"}
 		span, err := asked.span(at, live)
-		if inAddress, _ := position.Parse(asked.From); err != nil || span != (position.Range{From: want}) || inAddress != want {
+		if inAddress, _ := position.Parse(asked.From); err != nil || span != want || inAddress != want.From {
 			t.Errorf("live %t: %+v, %q in the address, %v", live, span, asked.From, err)
 		}
 	}
@@ -37,7 +37,9 @@ func TestClipTokensAreListedAndWithdrawn(t *testing.T) {
 	if whole.HLS == "" || part.HLS != "" {
 		t.Errorf("playlists: %q of the whole, %q of a part", whole.HLS, part.HLS)
 	}
-	i.call("POST", "/v1/recordings/rc_a/clip", key, `{"from":"noon"}`).want(400)
+	for _, wrong := range []string{`{"from":"noon"}`, `{"from":"5","to":"2"}`, `{"from":"-2","to":"-5"}`} {
+		i.call("POST", "/v1/recordings/rc_a/clip", key, wrong).want(400)
+	}
 	i.call("DELETE", "/v1/tokens/"+part.TokenID, key, "").want(204)
 	listed := read[struct{ Tokens []Token }](i.call("GET", "/v1/tokens", key, "")).Tokens
 	if len(listed) != 1 || listed[0].ID != whole.TokenID || !listed[0].Clip {

@@ -9,6 +9,20 @@ import (
 // Range is the part of a run that the token of a clip opens. Either end may be unset.
 type Range struct{ From, To Position }
 
+// Reversed reports whether the range is empty in every recording. Ends of different kinds can be compared only in a given one.
+func (r Range) Reversed() bool {
+	switch from, to := r.From, r.To; {
+	case !from.Set || !to.Set || from.FromEnd != to.FromEnd || from.Date.IsZero() != to.Date.IsZero():
+		return false
+	case !from.Date.IsZero():
+		return !from.Date.Before(to.Date)
+	case from.FromEnd:
+		return from.Offset <= to.Offset
+	default:
+		return from.Offset >= to.Offset
+	}
+}
+
 // rangeSuffix ends the segment that stands for a range.
 const rangeSuffix = "clip"
 
