@@ -153,3 +153,20 @@ func TestOperatorsTokensAreAudited(t *testing.T) {
 		}
 	}
 }
+
+func TestTicketKeepsItsID(t *testing.T) {
+	i := start(t, settings(t))
+	_, key := i.account()
+	stream := i.stream(key, `{"namespace":"cam","hls_access":"unless_limited"}`)
+	first := i.issue("viewer", key, stream, fmt.Sprintf(`,"ttl_s":60,"ends_at":%d`, time.Now().Unix()+3600))
+	if second := i.renewed(first); second.TokenID != first.TokenID {
+		t.Errorf("the id %s has become %s", first.TokenID, second.TokenID)
+	}
+	i.call("PATCH", "/v1/streams/"+stream, key, `{"one_viewer_per_seat":true}`).want(200)
+	marked := i.renewed(first)
+	if tokenid.Seat(marked.TokenID) == "" || !tokenid.LacksHLS(marked.TokenID) || i.renewed(marked).TokenID != marked.TokenID {
+		t.Errorf("after a change of the stream, the id is %s", marked.TokenID)
+	}
+	i.call("DELETE", "/v1/tokens/"+first.TokenID, key, "").want(204)
+	i.call("POST", "/v1/tokens/refresh", marked.Token, "").want(410)
+}

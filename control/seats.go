@@ -12,6 +12,7 @@ import (
 	"github.com/moqmesh/moqmesh/control/internal/store"
 	"github.com/moqmesh/moqmesh/control/internal/tracker"
 	"github.com/moqmesh/moqmesh/control/selection"
+	"github.com/moqmesh/moqmesh/internal/controlapi/tokenid"
 )
 
 // viewerAPI has the handlers for viewers: seats and renewals.
@@ -100,6 +101,9 @@ func (s viewerAPI) refresh(ctx context.Context, _ *nothing) (*described, error) 
 	t := store.Token{Publisher: len(c.claims.Publish) > 0, Issued: life.issued, Expires: life.expires}
 	if !t.Publisher {
 		t.ID = viewerTokenID(s.docs.Snapshot(), store.StreamOfToken(c.tokenID), c.claims.Subject, viewerTerms{lifetime: life})
+	}
+	if !life.end.IsZero() && tokenid.SameMarks(t.ID, c.tokenID) { // whoever sold the ticket knows only its first id
+		t.ID = c.tokenID
 	}
 	v, t, err := s.renew(ctx, t)
 	if err != nil {

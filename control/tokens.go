@@ -176,7 +176,7 @@ type tokenPath struct {
 func (s tokenAPI) kick(ctx context.Context, in *tokenPath) (*struct{}, error) {
 	err := s.store.Kick(ctx, now(), callerOf(ctx).scope, in.ID)
 	if errors.Is(err, store.ErrNotFound) {
-		return nil, problem(http.StatusNotFound, "no such token, or it holds no more")
+		return nil, problem(http.StatusNotFound, "no such token, or it holds no more; if a viewer has renewed it, the list of tokens has the new id under the same subject")
 	}
 	if err != nil {
 		return nil, err

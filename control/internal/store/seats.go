@@ -184,7 +184,7 @@ func grant(ctx context.Context, tx *sql.Tx, t Token, turnEnds sql.Null[int64]) (
 // viewer cannot fill the store.
 const maxSeatTokens = 8
 
-// Renew replaces the token of a seat. The caller sets ID, Issued and Expires of t. It returns the stream and the
+// Renew replaces the token of a seat. The caller sets ID, which may be the old one, and Issued and Expires of t. It returns the stream and the
 // complete token. ErrEnded: the seat is gone, its turn is over, or its viewer is [Anonymous] and the stream no longer
 // public. ErrLost: the store has no record of the token, as after it was restored from a backup.
 func (s *Store) Renew(ctx context.Context, old string, t Token) (v Stream, _ Token, err error) {
@@ -218,7 +218,7 @@ func (s *Store) Renew(ctx context.Context, old string, t Token) (v Stream, _ Tok
 			return err
 		}
 		err = room(ctx, tx, maxSeatTokens, `SELECT COUNT(*) FROM tokens WHERE stream = $1 AND subject = $2 AND expires_ms + 0 > $3`, t.Stream, t.Subject, toMs(t.Issued))
-		if errors.Is(err, ErrTooMany) {
+		if errors.Is(err, ErrTooMany) || err == nil && t.ID == old {
 			if t.ID = old; t.Expires.Before(was.Expires) { // the id has to stay closable as long as any token with it is valid
 				t.Expires = was.Expires
 			}

@@ -75,3 +75,9 @@ func mark(id, letter string) (value string, found bool) {
 		rest = after
 	}
 }
+
+// SameMarks reports whether two ids differ only in their random text.
+func SameMarks(a, b string) bool {
+	prefix := func(id string) string { return id[:strings.LastIndexAny(id, ".-")+1] }
+	return prefix(a) == prefix(b) && Seat(a) == Seat(b)
+}
