@@ -5,6 +5,7 @@ package noisy
 import (
 	"context"
 	"encoding/json"
+	"errors"
 	"fmt"
 	"net/http"
 	"slices"
@@ -68,14 +69,14 @@ func followTrack(ctx context.Context, b *moq.Broadcast, groups *atomic.Int64) er
 	for {
 		group, ok, err := sub.NextGroup(ctx)
 		if !ok {
-			return fmt.Errorf("the track has ended: %v", err)
+			return errors.Join(errors.New("the track has ended"), err)
 		}
 		frames := -1
 		for ; ok; frames++ {
 			_, ok, err = group.ReadFrame(ctx)
 		}
 		if err != nil || frames != framesPerGroup {
-			return fmt.Errorf("group %d has %d frames: %v", group.Sequence(), frames, err)
+			return errors.Join(fmt.Errorf("group %d has %d frames", group.Sequence(), frames), err)
 		}
 		if len(complete) == 0 {
 			next = group.Sequence()
@@ -176,7 +177,7 @@ func (s *show) expectComplete(t *testing.T) (bitrate float64) {
 		}
 		all, err := s.recordings(t.Context())
 		if err != nil || len(all) != 1 || !all[0].Live {
-			return fmt.Errorf("%+v, %v", all, err)
+			return errors.Join(fmt.Errorf("recordings: %+v", all), err)
 		}
 		for _, track := range all[0].Tracks {
 			if len(track.Gaps) > 0 || track.Kind == "video" && int64(track.Groups) < watched {

@@ -5,6 +5,7 @@ package noisy
 import (
 	"context"
 	"encoding/json"
+	"errors"
 	"fmt"
 	"io"
 	"net/http"
@@ -112,7 +113,7 @@ func stallClips(t *testing.T, r *round) {
 	testproc.Eventually(t, "the recording is long enough", func() error {
 		all, err := r.loud.recordings(t.Context())
 		if err != nil || len(all) == 0 || all[0].To < seconds+2 {
-			return fmt.Errorf("%+v, %v", all, err)
+			return errors.Join(fmt.Errorf("recordings: %+v", all), err)
 		}
 		return nil
 	})
