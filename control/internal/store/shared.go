@@ -122,7 +122,7 @@ func (s *Store) SharedWithEdits(ctx context.Context, last Shared) (Shared, error
 	if err != nil {
 		return Shared{}, explain("read what is shared", err)
 	}
-	defer tx.Rollback()
+	defer func() { _ = tx.Rollback() }() // it has only read
 	v := last
 	v.Revisions, err = revisions(ctx, tx)
 	if err == nil && v.Revisions.Scope != last.Revisions.Scope {
