@@ -65,6 +65,7 @@ func (s MemorySettings) validate() (found config.Problems) {
 type budget struct {
 	total  int64  // bytes
 	source string // where the total comes from
+	asked  int64  // memory.total in bytes, or 0
 	shares []memoryShare
 }
 
@@ -90,7 +91,7 @@ func (s MemorySettings) total(host proc.Memory) (bytes int64, source string) {
 // then grow towards their usual shares at the same pace, and get the rest by weight. If neither the host's memory nor a total is
 // known, only the fixed shares are returned.
 func (s MemorySettings) divide(host proc.Memory, running []string) (budget, error) {
-	var b budget
+	b := budget{asked: int64(s.Total)}
 	b.total, b.source = s.total(host)
 	claims := slices.DeleteFunc(s.claims(), func(c claim) bool {
 		return !slices.Contains(running, c.part) || b.total == 0 && c.fixed == 0
@@ -144,7 +145,11 @@ func (b budget) String() string {
 	for _, s := range b.shares {
 		shares = append(shares, fmt.Sprint(s.part, " ", s.bytes/mib))
 	}
-	return fmt.Sprintf("Memory budget: %d MiB (%s). Shares in MiB: %s.", b.total/mib, b.source, strings.Join(shares, ", "))
+	text := fmt.Sprintf("Memory budget: %d MiB (%s). Shares in MiB: %s.", b.total/mib, b.source, strings.Join(shares, ", "))
+	if b.asked > b.total {
+		text += fmt.Sprintf(" memory.total asks for %d MiB, which is more than there is, and is ignored.", b.asked/mib)
+	}
+	return text
 }
 
 // divideMemory gives each part its share, and limits this process to that of the front.

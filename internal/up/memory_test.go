@@ -103,3 +103,17 @@ func TestUnknownMemoryLeavesOnlyFixedShares(t *testing.T) {
 		t.Errorf("shares %v, error %v", b.shares, err)
 	}
 }
+
+func TestIgnoredMemoryTotalIsReported(t *testing.T) {
+	const notice = "memory.total asks for 4096 MiB, which is more than there is, and is ignored."
+	for hostMiB, wantNotice := range map[uint64]bool{2048: true, 4096: false} {
+		host := proc.Memory{Total: hostMiB * mib, Limited: true}
+		b, err := MemorySettings{Total: 4096 * mib}.divide(host, serverParts)
+		if err != nil {
+			t.Fatal(err)
+		}
+		if strings.Contains(b.String(), notice) != wantNotice {
+			t.Errorf("with %d MiB, up prints %q; want the notice: %t", hostMiB, b, wantNotice)
+		}
+	}
+}
