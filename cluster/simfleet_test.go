@@ -9,8 +9,8 @@ import (
 	"github.com/moqmesh/moqmesh/cluster/internal/simmesh"
 	"github.com/moqmesh/moqmesh/cluster/peers"
 	"github.com/moqmesh/moqmesh/control/fleet"
+	"github.com/moqmesh/moqmesh/internal/route"
 	"github.com/moqmesh/moqmesh/internal/test/testtool"
-	"github.com/moqmesh/moqmesh/moq/route"
 )
 
 // regions of the simulated fleet, home first. Each has an origin of its name, and an edge with a 1 behind that.

@@ -5,8 +5,8 @@ import (
 	"time"
 
 	"github.com/moqmesh/moqmesh/cluster/internal/simmesh"
+	"github.com/moqmesh/moqmesh/internal/route"
 	"github.com/moqmesh/moqmesh/internal/test/testtool"
-	"github.com/moqmesh/moqmesh/moq/route"
 )
 
 // TestNearOrigin: all edges share the publisher's copy in the south, and lose nothing whichever origin dies. A standby

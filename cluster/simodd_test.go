@@ -7,8 +7,8 @@ import (
 	"time"
 
 	"github.com/moqmesh/moqmesh/cluster/internal/simmesh"
+	"github.com/moqmesh/moqmesh/internal/route"
 	"github.com/moqmesh/moqmesh/internal/test/testtool"
-	"github.com/moqmesh/moqmesh/moq/route"
 )
 
 // TestOddOrders has relays crash, stop and come back, with the same hop id or another one, and links be cut and mended, in

@@ -8,7 +8,7 @@ import (
 	"time"
 
 	"github.com/moqmesh/moqmesh/cluster/peers"
-	"github.com/moqmesh/moqmesh/moq/route"
+	"github.com/moqmesh/moqmesh/internal/route"
 	"github.com/moqmesh/moqmesh/moq/session"
 )
 

@@ -6,7 +6,7 @@ import (
 	"strconv"
 	"time"
 
-	"github.com/moqmesh/moqmesh/moq/route"
+	"github.com/moqmesh/moqmesh/internal/route"
 )
 
 const (

@@ -3,7 +3,7 @@ package moq
 import (
 	"slices"
 
-	"github.com/moqmesh/moqmesh/moq/route"
+	"github.com/moqmesh/moqmesh/internal/route"
 )
 
 // Bill returns what is paid for a path, and what the cheapest known route costs; ok is false unless it has readers.

@@ -3,7 +3,7 @@ package moq
 import (
 	"time"
 
-	"github.com/moqmesh/moqmesh/moq/route"
+	"github.com/moqmesh/moqmesh/internal/route"
 )
 
 const (

@@ -8,7 +8,7 @@ import (
 	"testing"
 	"time"
 
-	"github.com/moqmesh/moqmesh/moq/route"
+	"github.com/moqmesh/moqmesh/internal/route"
 )
 
 var millis = TrackInfo{MaxAge: time.Minute, Timescale: 1000}

@@ -6,7 +6,7 @@ import (
 
 	"github.com/google/go-cmp/cmp"
 
-	"github.com/moqmesh/moqmesh/moq/route"
+	"github.com/moqmesh/moqmesh/internal/route"
 )
 
 // TestLinger: a broadcast whose connection broke remains announced for a while, and a publisher

@@ -9,7 +9,7 @@ import (
 
 	"github.com/moqmesh/moqmesh/internal/gate"
 	"github.com/moqmesh/moqmesh/internal/replay"
-	"github.com/moqmesh/moqmesh/moq/route"
+	"github.com/moqmesh/moqmesh/internal/route"
 )
 
 // MaxHops is the longest hop list in any protocol.

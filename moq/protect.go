@@ -1,6 +1,6 @@
 package moq
 
-import "github.com/moqmesh/moqmesh/moq/route"
+import "github.com/moqmesh/moqmesh/internal/route"
 
 // Protect sets which broadcasts are pulled over two routes while they have viewers here; nil = none.
 // match is called with locks held, so it must be quick and must not call back.

@@ -5,7 +5,7 @@ import (
 	"maps"
 	"slices"
 
-	"github.com/moqmesh/moqmesh/moq/route"
+	"github.com/moqmesh/moqmesh/internal/route"
 	"github.com/moqmesh/moqmesh/moq/wire"
 )
 

@@ -1,9 +1,9 @@
-// Package route keeps the names by which programs knew [github.com/moqmesh/moqmesh/moq/route].
+// Package route keeps the names by which programs knew the routing table.
 //
-// Deprecated: import that package.
+// Deprecated: routing is internal to the relay, and package moq returns its results.
 package route
 
-import "github.com/moqmesh/moqmesh/moq/route"
+import "github.com/moqmesh/moqmesh/internal/route"
 
 type (
 	Candidate = route.Candidate

@@ -5,8 +5,8 @@ import (
 	"fmt"
 	"time"
 
+	"github.com/moqmesh/moqmesh/internal/route"
 	"github.com/moqmesh/moqmesh/moq"
-	"github.com/moqmesh/moqmesh/moq/route"
 )
 
 // Failover is how a broadcast stands against failures, and what it has been through.

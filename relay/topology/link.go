@@ -4,7 +4,7 @@ import (
 	"strconv"
 
 	"github.com/moqmesh/moqmesh/cluster"
-	"github.com/moqmesh/moqmesh/moq/route"
+	"github.com/moqmesh/moqmesh/internal/route"
 	"github.com/moqmesh/moqmesh/moq/session"
 )
 

@@ -7,7 +7,7 @@ import (
 	"slices"
 	"strings"
 
-	"github.com/moqmesh/moqmesh/moq/route"
+	"github.com/moqmesh/moqmesh/internal/route"
 )
 
 // The sizes of a picture, in pixels.

@@ -8,8 +8,8 @@ import (
 	"time"
 
 	"github.com/moqmesh/moqmesh/cluster"
+	"github.com/moqmesh/moqmesh/internal/route"
 	"github.com/moqmesh/moqmesh/moq"
-	"github.com/moqmesh/moqmesh/moq/route"
 )
 
 // maxCandidates bounds how many routes of one broadcast are shown.

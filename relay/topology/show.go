@@ -6,8 +6,8 @@ import (
 	"strings"
 	"time"
 
+	"github.com/moqmesh/moqmesh/internal/route"
 	"github.com/moqmesh/moqmesh/internal/text"
-	"github.com/moqmesh/moqmesh/moq/route"
 )
 
 // Via says in words where a route comes from.

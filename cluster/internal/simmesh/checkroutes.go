@@ -4,7 +4,7 @@ import (
 	"maps"
 	"slices"
 
-	"github.com/moqmesh/moqmesh/moq/route"
+	"github.com/moqmesh/moqmesh/internal/route"
 )
 
 // tree is what relays pull to bring one path to its viewers.

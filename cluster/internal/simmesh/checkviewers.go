@@ -6,7 +6,7 @@ import (
 	"time"
 
 	"github.com/moqmesh/moqmesh/cluster/internal/simscript"
-	"github.com/moqmesh/moqmesh/moq/route"
+	"github.com/moqmesh/moqmesh/internal/route"
 )
 
 const (

@@ -6,10 +6,10 @@ import (
 	"time"
 
 	"github.com/moqmesh/moqmesh/cluster/internal/simscript"
+	"github.com/moqmesh/moqmesh/internal/route"
 	"github.com/moqmesh/moqmesh/internal/test/testtool"
 	"github.com/moqmesh/moqmesh/moq"
 	"github.com/moqmesh/moqmesh/moq/client"
-	"github.com/moqmesh/moqmesh/moq/route"
 )
 
 // triangle passes all checks.

@@ -1,8 +1,8 @@
 package simmesh
 
 import (
+	"github.com/moqmesh/moqmesh/internal/route"
 	"github.com/moqmesh/moqmesh/moq"
-	"github.com/moqmesh/moqmesh/moq/route"
 )
 
 // Lists reports whether the relay serves a path.

@@ -10,7 +10,7 @@ import (
 
 	"github.com/moqmesh/moqmesh/cluster/internal/simscript"
 	"github.com/moqmesh/moqmesh/cluster/peers"
-	"github.com/moqmesh/moqmesh/moq/route"
+	"github.com/moqmesh/moqmesh/internal/route"
 	"github.com/moqmesh/moqmesh/moq/session"
 )
 

@@ -7,7 +7,7 @@ import (
 	"strings"
 	"time"
 
-	"github.com/moqmesh/moqmesh/moq/route"
+	"github.com/moqmesh/moqmesh/internal/route"
 )
 
 func seconds(d time.Duration) string { return fmt.Sprintf("%.2f s", d.Seconds()) }

@@ -3,7 +3,7 @@ package whatif
 import (
 	"slices"
 
-	"github.com/moqmesh/moqmesh/moq/route"
+	"github.com/moqmesh/moqmesh/internal/route"
 )
 
 // relay is a routing table, and what the sessions of a real relay do for it.

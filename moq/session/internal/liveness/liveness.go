@@ -5,7 +5,7 @@ package liveness
 import (
 	"time"
 
-	"github.com/moqmesh/moqmesh/moq/route"
+	"github.com/moqmesh/moqmesh/internal/route"
 )
 
 // Interval is the time between two probes.

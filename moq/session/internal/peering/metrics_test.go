@@ -4,7 +4,7 @@ import (
 	"bytes"
 	"testing"
 
-	"github.com/moqmesh/moqmesh/moq/route"
+	"github.com/moqmesh/moqmesh/internal/route"
 )
 
 var sampleMetrics = []byte{0x0d, 0x43, 0xf3, 0x43, 0xe8, 5, 1, 0x43, 0xf2, 2, 2, 9, 11}
