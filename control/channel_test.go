@@ -10,7 +10,7 @@ import (
 	"testing"
 	"time"
 
-	"github.com/moqmesh/moqmesh/control/fleet"
+	"github.com/moqmesh/moqmesh/internal/fleet"
 )
 
 // inbox is a webhook that keeps what it gets.

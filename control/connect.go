@@ -7,8 +7,8 @@ import (
 	"net/http"
 
 	"github.com/moqmesh/moqmesh/cluster/peers"
-	"github.com/moqmesh/moqmesh/control/fleet"
 	"github.com/moqmesh/moqmesh/control/internal/access"
+	"github.com/moqmesh/moqmesh/internal/fleet"
 )
 
 // meshType is the media type of a [meshDocument].

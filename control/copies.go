@@ -9,9 +9,9 @@ import (
 	"strings"
 	"time"
 
-	"github.com/moqmesh/moqmesh/control/fleet"
 	"github.com/moqmesh/moqmesh/control/internal/tracker"
 	"github.com/moqmesh/moqmesh/internal/controlapi/apitypes"
+	"github.com/moqmesh/moqmesh/internal/fleet"
 )
 
 const copiesPerPage = 1000

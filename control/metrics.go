@@ -10,10 +10,10 @@ import (
 	"github.com/prometheus/client_golang/prometheus"
 
 	"github.com/moqmesh/moqmesh/control/alert"
-	"github.com/moqmesh/moqmesh/control/fleet"
 	"github.com/moqmesh/moqmesh/control/internal/agentdocs"
 	"github.com/moqmesh/moqmesh/control/internal/tracker"
 	"github.com/moqmesh/moqmesh/internal/build"
+	"github.com/moqmesh/moqmesh/internal/fleet"
 )
 
 const prefix = "moqmesh_control_"

@@ -7,9 +7,9 @@ import (
 	"testing"
 	"time"
 
-	"github.com/moqmesh/moqmesh/control/fleet"
 	"github.com/moqmesh/moqmesh/control/heartbeat"
 	"github.com/moqmesh/moqmesh/control/internal/store"
+	"github.com/moqmesh/moqmesh/internal/fleet"
 )
 
 // TestNamesAreText: new names have no characters that move a terminal's cursor or turn a sentence around. Stored ones can

@@ -8,7 +8,7 @@ import (
 	"testing"
 	"time"
 
-	"github.com/moqmesh/moqmesh/control/fleet"
+	"github.com/moqmesh/moqmesh/internal/fleet"
 )
 
 // TestWebhookTrouble: operators see why alerts are not delivered, until one is. The URL of the webhook is not shown.

@@ -18,9 +18,9 @@ import (
 
 	"github.com/moqmesh/moqmesh/control"
 	"github.com/moqmesh/moqmesh/control/conf"
-	"github.com/moqmesh/moqmesh/control/fleet"
 	"github.com/moqmesh/moqmesh/internal/build"
 	"github.com/moqmesh/moqmesh/internal/config"
+	"github.com/moqmesh/moqmesh/internal/fleet"
 	"github.com/moqmesh/moqmesh/internal/manual"
 	"github.com/moqmesh/moqmesh/internal/service"
 )

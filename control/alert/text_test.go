@@ -3,8 +3,8 @@ package alert
 import (
 	"testing"
 
-	"github.com/moqmesh/moqmesh/control/fleet"
 	"github.com/moqmesh/moqmesh/internal/controlapi/apitypes"
+	"github.com/moqmesh/moqmesh/internal/fleet"
 )
 
 // TestPublishersAreNamed: by account and stream where those are known, and no name changes the rest of the sentence.

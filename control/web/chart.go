@@ -5,7 +5,7 @@ import (
 	"strconv"
 	"time"
 
-	"github.com/moqmesh/moqmesh/control/fleet"
+	"github.com/moqmesh/moqmesh/internal/fleet"
 )
 
 // Size of a chart, in pixels.

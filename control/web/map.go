@@ -11,7 +11,7 @@ import (
 	"strings"
 	"time"
 
-	"github.com/moqmesh/moqmesh/control/fleet"
+	"github.com/moqmesh/moqmesh/internal/fleet"
 	words "github.com/moqmesh/moqmesh/internal/text"
 )
 

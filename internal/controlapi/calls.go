@@ -8,8 +8,8 @@ import (
 	"net/url"
 	"strings"
 
-	"github.com/moqmesh/moqmesh/control/fleet"
 	"github.com/moqmesh/moqmesh/internal/controlapi/apitypes"
+	"github.com/moqmesh/moqmesh/internal/fleet"
 )
 
 // Change makes a call with a body and decodes its answer into v, unless that is nil.

@@ -9,10 +9,10 @@ import (
 
 	"github.com/moqmesh/moqmesh/archive"
 	controlconf "github.com/moqmesh/moqmesh/control/conf"
-	"github.com/moqmesh/moqmesh/control/fleet"
 	"github.com/moqmesh/moqmesh/hls"
 	"github.com/moqmesh/moqmesh/ingest"
 	"github.com/moqmesh/moqmesh/internal/config"
+	"github.com/moqmesh/moqmesh/internal/fleet"
 	"github.com/moqmesh/moqmesh/internal/up/plan"
 	"github.com/moqmesh/moqmesh/meter"
 	relayconf "github.com/moqmesh/moqmesh/relay/conf"

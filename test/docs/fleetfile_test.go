@@ -6,7 +6,7 @@ import (
 	"strings"
 	"testing"
 
-	"github.com/moqmesh/moqmesh/control/fleet"
+	"github.com/moqmesh/moqmesh/internal/fleet"
 	"github.com/moqmesh/moqmesh/internal/test/golden"
 )
 

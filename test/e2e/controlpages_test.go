@@ -14,9 +14,9 @@ import (
 	"testing"
 	"time"
 
-	"github.com/moqmesh/moqmesh/control/fleet"
 	"github.com/moqmesh/moqmesh/control/heartbeat"
 	"github.com/moqmesh/moqmesh/control/web"
+	"github.com/moqmesh/moqmesh/internal/fleet"
 	"github.com/moqmesh/moqmesh/internal/test/testbrowser"
 	"github.com/moqmesh/moqmesh/internal/test/testtool"
 )
@@ -48,7 +48,7 @@ func newDeskFleet(t *testing.T) *deskFleet {
 // begin starts the API anew, with other names in its fleet file.
 func (d *deskFleet) begin(t *testing.T, names ...string) {
 	t.Helper()
-	text, err := os.ReadFile(testtool.Root("control/fleet/testdata/two.json"))
+	text, err := os.ReadFile(testtool.Root("internal/fleet/testdata/two.json"))
 	if err != nil {
 		t.Fatal(err)
 	}

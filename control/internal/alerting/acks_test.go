@@ -5,7 +5,7 @@ import (
 	"testing"
 	"time"
 
-	"github.com/moqmesh/moqmesh/control/fleet"
+	"github.com/moqmesh/moqmesh/internal/fleet"
 )
 
 // TestAcknowledgementCoversWhatWasActive: reminders stop for the alert that was acknowledged, and not for a later one.

@@ -7,7 +7,7 @@ import (
 	"time"
 
 	"github.com/moqmesh/moqmesh/control/alert"
-	"github.com/moqmesh/moqmesh/control/fleet"
+	"github.com/moqmesh/moqmesh/internal/fleet"
 )
 
 // Webhook is the channel that the settings name, beside those of the fleet file.

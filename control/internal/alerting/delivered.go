@@ -6,8 +6,8 @@ import (
 	"fmt"
 	"time"
 
-	"github.com/moqmesh/moqmesh/control/fleet"
 	"github.com/moqmesh/moqmesh/control/internal/store"
+	"github.com/moqmesh/moqmesh/internal/fleet"
 )
 
 // An instance that is not the leader checks every followPeriod which of its pending alerts were delivered, and every

@@ -4,8 +4,8 @@ import (
 	"fmt"
 	"testing"
 
-	"github.com/moqmesh/moqmesh/control/fleet"
 	"github.com/moqmesh/moqmesh/control/internal/ledger"
+	"github.com/moqmesh/moqmesh/internal/fleet"
 )
 
 // What a near origin sends home is an item of its own. An edge sends only acknowledgements, which stay with its link.

@@ -6,8 +6,8 @@ import (
 	"slices"
 	"strings"
 
-	"github.com/moqmesh/moqmesh/control/fleet"
 	"github.com/moqmesh/moqmesh/internal/controlapi/apitypes"
+	"github.com/moqmesh/moqmesh/internal/fleet"
 )
 
 // Directory makes the addresses that customers use.

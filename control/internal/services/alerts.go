@@ -6,8 +6,8 @@ import (
 	"slices"
 	"time"
 
-	"github.com/moqmesh/moqmesh/control/fleet"
 	"github.com/moqmesh/moqmesh/internal/controlapi/apitypes"
+	"github.com/moqmesh/moqmesh/internal/fleet"
 )
 
 // Alerts turns the state of services, of recording and of shared limits into alerts. A failure is reported at once, and its end no sooner than

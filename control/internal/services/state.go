@@ -7,8 +7,8 @@ import (
 	"slices"
 	"time"
 
-	"github.com/moqmesh/moqmesh/control/fleet"
 	"github.com/moqmesh/moqmesh/internal/controlapi/apitypes"
+	"github.com/moqmesh/moqmesh/internal/fleet"
 )
 
 // DownAfter is how long a service may be silent, unready or behind before it is down. A restart takes less.

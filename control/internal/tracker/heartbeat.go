@@ -5,8 +5,8 @@ import (
 	"fmt"
 	"time"
 
-	"github.com/moqmesh/moqmesh/control/fleet"
 	"github.com/moqmesh/moqmesh/control/heartbeat"
+	"github.com/moqmesh/moqmesh/internal/fleet"
 )
 
 // maxStandalone is the most agents accepted without a fleet file.

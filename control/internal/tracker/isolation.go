@@ -3,7 +3,7 @@ package tracker
 import (
 	"time"
 
-	"github.com/moqmesh/moqmesh/control/fleet"
+	"github.com/moqmesh/moqmesh/internal/fleet"
 )
 
 // frozenAfter is how late a tick must be for this process to count as having been frozen. Agents got no answer during

@@ -3,7 +3,7 @@ package tracker
 import (
 	"time"
 
-	"github.com/moqmesh/moqmesh/control/fleet"
+	"github.com/moqmesh/moqmesh/internal/fleet"
 )
 
 // JudgeServices is [services.Alerts.Judge]. It has no effect while this instance is cut off, or has just been.

@@ -4,8 +4,8 @@ import (
 	"errors"
 	"time"
 
-	"github.com/moqmesh/moqmesh/control/fleet"
 	"github.com/moqmesh/moqmesh/control/internal/store"
+	"github.com/moqmesh/moqmesh/internal/fleet"
 )
 
 // errNoAccounts means that relays have accounts and the store has none: it is the wrong store, or a new one.

@@ -9,9 +9,9 @@ import (
 	"testing"
 	"time"
 
-	"github.com/moqmesh/moqmesh/control/fleet"
 	"github.com/moqmesh/moqmesh/control/heartbeat"
 	"github.com/moqmesh/moqmesh/control/selection"
+	"github.com/moqmesh/moqmesh/internal/fleet"
 )
 
 const measuredFleet = `{ "home": "east", "selection": "measured", "metros": { "nyc": { "lat": 40.7, "lon": -74 } },

@@ -4,8 +4,8 @@ import (
 	"slices"
 	"time"
 
-	"github.com/moqmesh/moqmesh/control/fleet"
 	"github.com/moqmesh/moqmesh/control/selection"
+	"github.com/moqmesh/moqmesh/internal/fleet"
 )
 
 // Has reports whether the fleet has a node.

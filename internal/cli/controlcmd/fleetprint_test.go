@@ -4,9 +4,9 @@ import (
 	"strings"
 	"testing"
 
-	"github.com/moqmesh/moqmesh/control/fleet"
 	"github.com/moqmesh/moqmesh/control/selection"
 	"github.com/moqmesh/moqmesh/internal/controlapi"
+	"github.com/moqmesh/moqmesh/internal/fleet"
 )
 
 // Accounts name their broadcasts as they like.

@@ -10,9 +10,9 @@ import (
 	"strings"
 	"time"
 
-	"github.com/moqmesh/moqmesh/control/fleet"
 	"github.com/moqmesh/moqmesh/internal/cli/whatif"
 	"github.com/moqmesh/moqmesh/internal/controlapi/apitypes"
+	"github.com/moqmesh/moqmesh/internal/fleet"
 )
 
 // addSteeringFlags adds the flags for what the rules of steering depend on.

@@ -5,7 +5,7 @@ import (
 	"maps"
 	"slices"
 
-	"github.com/moqmesh/moqmesh/control/fleet"
+	"github.com/moqmesh/moqmesh/internal/fleet"
 )
 
 // Answer is a fleet before and after a change. Sums of money are for a day at this load.

@@ -7,7 +7,7 @@ import (
 	"maps"
 	"slices"
 
-	"github.com/moqmesh/moqmesh/control/fleet"
+	"github.com/moqmesh/moqmesh/internal/fleet"
 )
 
 // Question is a fleet under load, and a change.

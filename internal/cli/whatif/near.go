@@ -6,7 +6,7 @@ import (
 	"maps"
 	"slices"
 
-	"github.com/moqmesh/moqmesh/control/fleet"
+	"github.com/moqmesh/moqmesh/internal/fleet"
 )
 
 // NearOrigins is what publishing at the origin of one's own region does to routes, and to the cost of links.

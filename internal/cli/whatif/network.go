@@ -6,7 +6,7 @@ import (
 	"sync"
 	"time"
 
-	"github.com/moqmesh/moqmesh/control/fleet"
+	"github.com/moqmesh/moqmesh/internal/fleet"
 )
 
 // Trouble is what is out of order in a fleet.

@@ -3,7 +3,7 @@ package whatif
 import (
 	"testing"
 
-	"github.com/moqmesh/moqmesh/control/fleet"
+	"github.com/moqmesh/moqmesh/internal/fleet"
 )
 
 const servingOrigins = `{"home": "a", "regions": [

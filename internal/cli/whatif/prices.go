@@ -5,9 +5,9 @@ import (
 	"slices"
 	"time"
 
-	"github.com/moqmesh/moqmesh/control/fleet"
 	"github.com/moqmesh/moqmesh/control/heartbeat"
 	"github.com/moqmesh/moqmesh/control/selection"
+	"github.com/moqmesh/moqmesh/internal/fleet"
 )
 
 const (

@@ -4,7 +4,7 @@ import (
 	"maps"
 	"slices"
 
-	"github.com/moqmesh/moqmesh/control/fleet"
+	"github.com/moqmesh/moqmesh/internal/fleet"
 )
 
 // Audiences is how the viewers of a region are divided among streams. It has at least one viewer.

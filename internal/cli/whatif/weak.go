@@ -5,7 +5,7 @@ import (
 	"slices"
 	"strings"
 
-	"github.com/moqmesh/moqmesh/control/fleet"
+	"github.com/moqmesh/moqmesh/internal/fleet"
 )
 
 // SinglePoint is a single point of failure: a relay or a link whose loss cuts off a working edge, or leaves a region
