@@ -4,8 +4,8 @@ import (
 	"slices"
 	"time"
 
+	"github.com/moqmesh/moqmesh/internal/capacity"
 	"github.com/moqmesh/moqmesh/internal/route"
-	"github.com/moqmesh/moqmesh/moq/internal/capacity"
 	"github.com/moqmesh/moqmesh/moq/wire"
 )
 

@@ -5,7 +5,7 @@ import (
 	"slices"
 	"time"
 
-	"github.com/moqmesh/moqmesh/moq/internal/capacity"
+	"github.com/moqmesh/moqmesh/internal/capacity"
 )
 
 // reactionTime is how long relays downstream may take to follow a surcharge or its end: a dwell and a hand-over.
