@@ -40,6 +40,11 @@
 // A relay that has a subscription, or had one within 5s, offers its serving route at warm 0. Whether that discount
 // counts is decided by the relay that chooses.
 //
+// # Plans
+//
+// A [Plan] gives a name its own prices: 1 for the link to the parent in a tree, and a detour on top of the usual price for
+// every other link. The rules then choose the tree while it is healthy.
+//
 // # Fallbacks
 //
 // The peer that we pull a name from is offered our best alternative, at its real price and without delay, and is never

@@ -38,8 +38,8 @@ type Candidate struct {
 	Link Link // zero for Local
 	Hops []uint64
 	// ReceivedWarm and ReceivedCold are the received prices, up to the neighbour. Price is that of
-	// the last link, and PriceFrom its origin: "own", "declared", "default", or "" for broadcasts
-	// of this process.
+	// the last link, and PriceFrom its origin: "own", "declared", "default", "tree" or "detour" under a
+	// [Plan], or "" for broadcasts of this process.
 	ReceivedWarm, ReceivedCold uint64
 	Price                      uint64
 	PriceFrom                  string
@@ -122,10 +122,10 @@ func (r *received) candidate(s State, why Reason) Candidate {
 	c := Candidate{Peer: r.link.peer, Link: r.link.Link, Hops: r.chain.hops, State: s, Rule: why}
 	c.ReceivedWarm, c.ReceivedCold = r.offered()
 	c.Warm, c.Cold = r.cost()
-	c.Price, c.Surcharge = r.link.price(), r.surcharge()
+	c.Price, c.Surcharge = r.price(), r.surcharge()
 	c.Health = [...]Health{troubleSuspect: Suspect, troubleDown: Down}[r.trouble()]
 	if !c.Peer.IsLocal() {
-		c.PriceFrom = r.link.priceFrom()
+		c.PriceFrom = r.priceFrom()
 	}
 	return c
 }

@@ -102,7 +102,7 @@ func (r *received) usedAnyway(current *received) bool {
 	}
 	_, theirs := r.offered()
 	_, ours := current.cost()
-	return withoutSurcharges(theirs) < add(ours, r.link.price())
+	return withoutSurcharges(theirs) < add(ours, r.price())
 }
 
 // compareSeconds is negative if a is the better second route. The one in use, which can be nil, is

@@ -12,6 +12,7 @@ type received struct {
 	arrival        uint64   // counter over the whole table: higher is newer
 	at             int32    // index in link.entries
 	refused        State    // Looped or TooLong; else Standby
+	planned        planned
 	health         routeHealth
 	presence       presence // as of the last review
 	grade          grade    // the same
@@ -46,7 +47,7 @@ func (r *received) addLink(cost uint64) uint64 {
 	return add(cost, r.linkCost())
 }
 
-func (r *received) linkCost() uint64 { return add(r.link.price(), r.surcharge()) }
+func (r *received) linkCost() uint64 { return add(r.price(), r.surcharge()) }
 
 // surcharge returns that of the last link. A route pays only once for being full, since twice would read as suspect.
 func (r *received) surcharge() uint64 {

@@ -54,6 +54,7 @@ type Table struct {
 	limited   []*link  // links with a capacity
 	balanceAt instant  // when the next reservation on a link with a capacity ends
 	unhealthy map[*link]struct{}
+	plan      Plan // nil = none
 	arrivals  uint64
 	hops      []uint64 // buffer for building lists
 }
@@ -173,7 +174,7 @@ func (t *Table) put(e *entry, k *link, r received) bool {
 		return true
 	}
 	r.arrival, r.at, r.health, r.presence, r.grade = old.arrival, old.at, old.health, old.presence, old.grade
-	r.contradictedBy, r.outdated = old.contradictedBy, old.outdated
+	r.contradictedBy, r.outdated, r.planned = old.contradictedBy, old.outdated, old.planned
 	if r.stated.Equal(old.stated) {
 		r.stated = old.stated
 	}
@@ -302,6 +303,7 @@ func (t *Table) Next() time.Time {
 func (t *Table) review(changes []Change, e *entry, at instant, touched bool) []Change {
 	serving, shown, delayed := e.serving, e.shown, e.former
 	touched = t.expire(e, at) || touched
+	touched = t.plan != nil && t.applyPlan(e) || touched
 	touched = e.assess(at) || touched
 	touched = e.markOutdated() || touched
 	touched = e.awaitCorrections(at) || touched
