@@ -114,7 +114,7 @@ type compat struct {
 const again = time.Hour
 
 // maxUnknown is more than the number of fields in a heartbeat.
-const maxUnknown = 32
+const maxUnknown = 64
 
 func (o *compat) encode(now time.Time, b heartbeat.Beat) ([]byte, error) {
 	body, err := json.Marshal(b)

@@ -66,6 +66,7 @@ func (t *beatBuilder) beat(now time.Time, o observation, d done) heartbeat.Beat 
 			b.RelayLinks = n
 		}
 		b.Publishers, b.RelayBoundaries = publishers(o.relay.Publishers), o.relay.Boundaries
+		b.RelayTrees = o.relay.Trees
 		b.Admission, b.Links = verdict(o.relay.Admission), fitLinks(o.links)
 		b.MaxSendMbps = o.relay.Admission.MaxSendMbps
 		b.Shortages = fitShortages(o.relay.Shortages)

@@ -59,13 +59,14 @@ func TestBeatTellsHowTheRelayIs(t *testing.T) {
 	cpu, mem, links := 0.5, 0.25, 0
 	o := observation{ok: true, sendMbps: 7, cpu: &cpu, mem: &mem, relay: admin.State{
 		Sessions: 3, Publishers: map[string]int{"tn_x": 2}, Live: []string{"a"}, Admission: admin.Admission{Enabled: true, Saturated: true, Busy: 0.9, SinceS: 4},
-		Links: &links, CertSHA256: "ab", Certificate: "ended", CertNames: []string{"a.example"}, Refuses: "cordoned",
+		Links: &links, CertSHA256: "ab", Certificate: "ended", CertNames: []string{"a.example"}, Refuses: "cordoned", Trees: true,
 	}}
 	builder := beatBuilder{node: "n"}
 	want := heartbeat.Beat{
 		Node: "n", Seq: 1, At: noon, RelayOK: true, Sessions: 3, SendMbps: 7, CPU: &cpu, Mem: &mem, Publishers: map[string]int{"tn_x": 2},
 		Live: &heartbeat.Live{Added: []string{"a"}}, Admission: &heartbeat.Admission{Enabled: true, Saturated: true, Busy: 0.9, SinceS: 4},
 		RelayLinks: &links, RelayCertSHA256: "ab", RelayCertificate: "ended", RelayRefuses: "cordoned", RelayCertNames: []string{"a.example"},
+		RelayTrees: true,
 	}
 	if diff := cmp.Diff(want, builder.beat(noon, o, done{})); diff != "" {
 		t.Errorf("-want +got:\n%s", diff)

@@ -149,6 +149,18 @@ func TestAdminTrouble(t *testing.T) {
 	}
 }
 
+// The control API can plan trees only for relays that ask it for their peers.
+func TestAdminSaysWhetherTreesAreFollowed(t *testing.T) {
+	api := httptest.NewServer(http.NotFoundHandler())
+	defer api.Close()
+	for list, want := range map[string]bool{"": false, filepath.Join(t.TempDir(), "peers.json"): false, api.URL + "/?token=x": true} {
+		n := start(t, withAgent(t, newScopeFile(t), ""), func(c *conf.Relay) { c.Cluster.ConnectAPI = list })
+		if got := n.state(t).Trees; got != want {
+			t.Errorf("with connect_api %q, Trees = %t, want %t", list, got, want)
+		}
+	}
+}
+
 // A relay whose own client certificate has ended says so, and not only that others turn it away.
 func TestAdminNamesTheEndedCertificate(t *testing.T) {
 	ca := testcert.NewCA(t, "ca")

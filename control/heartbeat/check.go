@@ -38,7 +38,21 @@ func (b *Beat) check() error {
 		b.Live.check(),
 		ids("closed", b.Closed),
 		checkShortages(b.Shortages),
+		checkRoundTrips(b.RoundTrips),
 	)
+}
+
+func checkRoundTrips(byURL map[string]float64) error {
+	const field = "round_trips_ms"
+	if len(byURL) > apitypes.MaxRoundTrips {
+		return fmt.Errorf("field %q holds more than %d entries", field, apitypes.MaxRoundTrips)
+	}
+	for url, ms := range byURL {
+		if err := cmp.Or(length(field, url, MaxURL), notNegative(field, ms)); err != nil {
+			return err
+		}
+	}
+	return nil
 }
 
 func checkShortages(all []apitypes.Shortage) error {
@@ -152,8 +166,11 @@ func share(field string, v *float64) error {
 	return notNegative(field, *v)
 }
 
-// clamp limits shares to 1, and the rate to MaxMbps.
+// clamp limits shares to 1, the rate to MaxMbps, and round trips to a minute.
 func (b *Beat) clamp() {
+	for url, ms := range b.RoundTrips {
+		b.RoundTrips[url] = min(ms, apitypes.MaxRoundTripMS)
+	}
 	b.SendMbps = min(b.SendMbps, MaxMbps)
 	for _, v := range []*float64{b.CPU, b.Mem} {
 		if v != nil {

@@ -7,6 +7,8 @@ import (
 	"fmt"
 	"io"
 	"strings"
+
+	"github.com/moqmesh/moqmesh/internal/controlapi/apitypes"
 )
 
 // Limits of a heartbeat and a reply.
@@ -41,7 +43,7 @@ type required struct {
 
 // Decode reads a heartbeat. Unknown fields are ignored, missing mandatory fields are errors that name the field, and a
 // body over MaxBody is ErrTooLarge. Errors of r are wrapped. CPU, Mem and Busy over 1 are read as 1, because measured
-// shares are never exact, and SendMbps is limited to MaxMbps.
+// shares are never exact, SendMbps is limited to MaxMbps, and round trips to a minute.
 func Decode(r io.Reader) (Beat, error) {
 	body, err := read(r, MaxBody)
 	if err != nil {
@@ -68,7 +70,8 @@ func Decode(r io.Reader) (Beat, error) {
 	return b, nil
 }
 
-// DecodeReply reads a reply. Unknown fields are ignored; a body over MaxReply is ErrTooLarge.
+// DecodeReply reads a reply. Unknown fields are ignored; a body over MaxReply is ErrTooLarge. A Probe over its limit is
+// shortened, so that the rest of the reply is still carried out; the API repeats what it still wants.
 func DecodeReply(r io.Reader) (Reply, error) {
 	body, err := read(r, MaxReply)
 	if err != nil {
@@ -78,6 +81,7 @@ func DecodeReply(r io.Reader) (Reply, error) {
 	if err := json.Unmarshal(body, &reply); err != nil {
 		return Reply{}, plain(err)
 	}
+	reply.Probe = reply.Probe[:min(len(reply.Probe), apitypes.MaxProbes)]
 	return reply, nil
 }
 

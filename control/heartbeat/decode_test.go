@@ -18,6 +18,7 @@ const full = `{"node":"east-edge1","relay_id":"r","relay_url":"https://r/","rela
 "sessions":41,"publishers":{"tn_a":2},"live":{"base":6,"added":["a"],"removed":["b"]},"closed":["c"],"send_mbps":12.5,
 "admission":{"enabled":true,"saturated":true,"busy":0.9,"since_s":3.5},"cpu":0.25,"mem":null,"scope_rev":4,"routes_rev":5,"scope_trouble":"full","instance":"x1",
 "relay_links":2,"relay_cert_sha256":"ab","relay_certificate":"old","relay_refuses":"no","relay_cert_names":["a.example"],
+"relay_trees":true,"round_trips_ms":{"https://o/":12.5,"https://p/":0},
 "links":[{"url":"https://o/","inbound":true,"up":true,"rtt_ms":1.5,"mbps":2.5,"loss":0.5}]}`
 
 func ptr(v float64) *float64 { return &v }
@@ -30,6 +31,7 @@ func TestDecode(t *testing.T) {
 		Live: &Live{Base: 6, Added: []string{"a"}, Removed: []string{"b"}}, Closed: []string{"c"}, SendMbps: 12.5,
 		Admission: &Admission{Enabled: true, Saturated: true, Busy: 0.9, SinceS: 3.5}, CPU: ptr(0.25), ScopeRev: 4, RoutesRev: 5, ScopeTrouble: "full",
 		RelayLinks: &links, RelayCertSHA256: "ab", RelayCertificate: "old", RelayRefuses: "no", RelayCertNames: []string{"a.example"},
+		RelayTrees: true, RoundTrips: map[string]float64{"https://o/": 12.5, "https://p/": 0},
 		Links: []PeerLink{{URL: "https://o/", Inbound: true, Up: true, RTTms: 1.5, Mbps: ptr(2.5), Loss: ptr(0.5)}},
 	}
 	got, err := Decode(strings.NewReader(full))
@@ -80,7 +82,11 @@ func TestDecodeRefuses(t *testing.T) {
 	for i := range MaxScopes + 1 {
 		fmt.Fprintf(&scopes, `"s%d":1,`, i)
 	}
+	trips := strings.Join(strings.SplitN(scopes.String(), ",", 66)[:65], ",")
 	for _, tc := range []struct{ body, want string }{
+		{with(`"round_trips_ms":{"https://o/":-1}`), `field "round_trips_ms" negative`},
+		{with(`"round_trips_ms":{"` + strings.Repeat("a", MaxURL+1) + `":1}`), `field "round_trips_ms" longer than 2048 bytes`},
+		{with(`"round_trips_ms":{` + trips + `}`), `field "round_trips_ms" holds more than 64 entries`},
 		{`{"seq":1,"relay_ok":true}`, `missing field "node"`},
 		{`{"node":"","seq":1,"relay_ok":true}`, `missing field "node"`},
 		{`{"node":"n","relay_ok":true}`, `missing field "seq"`},
@@ -123,6 +129,17 @@ func TestDecodeClamps(t *testing.T) {
 	b, err := Decode(strings.NewReader(`{"node":"n","seq":1,"relay_ok":true,"cpu":1.004,"mem":2,"send_mbps":1e308,"admission":{"enabled":true,"busy":1.1}}`))
 	if err != nil || *b.CPU != 1 || *b.Mem != 1 || b.Admission.Busy != 1 || b.SendMbps != MaxMbps {
 		t.Errorf("Decode = %+v, %v, want shares of 1 and a rate of %g", b, err, MaxMbps)
+	}
+}
+
+func TestDecodeLimitsProbes(t *testing.T) {
+	b, err := Decode(strings.NewReader(`{"node":"n","seq":1,"relay_ok":true,"round_trips_ms":{"https://o/":1e308}}`))
+	if err != nil || b.RoundTrips["https://o/"] != 60_000 {
+		t.Errorf("Decode = %v, %v, want a round trip of a minute", b.RoundTrips, err)
+	}
+	got, err := DecodeReply(strings.NewReader(`{"ack":7,"probe":["1","2","3","4","5","6","7","8","9"]}`))
+	if want := (Reply{Ack: 7, Probe: strings.Fields("1 2 3 4 5 6 7 8")}); err != nil || !cmp.Equal(got, want) {
+		t.Errorf("DecodeReply = %+v, %v, want %+v", got, err, want)
 	}
 }
 

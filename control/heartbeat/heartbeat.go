@@ -60,6 +60,11 @@ type Beat struct {
 	ScopeTrouble string `json:"scope_trouble,omitempty"`
 	// RelayBoundaries: the relay keeps the token of a stream out of the streams below it.
 	RelayBoundaries bool `json:"relay_boundaries,omitempty"`
+	// RelayTrees says that the relay asks an API for its peers, and follows the planned trees in that list.
+	RelayTrees bool `json:"relay_trees,omitempty"`
+	// RoundTrips has the results of [Reply.Probe] in milliseconds, by URL; 0 = no answer. There are at most
+	// [apitypes.MaxRoundTrips], and none is negative.
+	RoundTrips map[string]float64 `json:"round_trips_ms,omitempty"`
 	// Shortages lists the shared limits that have recently run out at the relay; at most [apitypes.MaxShortages].
 	Shortages []apitypes.Shortage `json:"shortages,omitempty"`
 }
@@ -105,6 +110,9 @@ type Reply struct {
 	Routes *Document `json:"routes,omitempty"` // the routes for the coordinator file, likewise
 	NextS  float64   `json:"next_s"`           // seconds until the next heartbeat
 	Resync bool      `json:"resync,omitempty"` // the next heartbeat must contain the complete list
+	// Probe lists the URLs of relays whose round trip the API wants; at most [apitypes.MaxProbes]. Each is repeated until
+	// its result has arrived in [Beat.RoundTrips].
+	Probe []string `json:"probe,omitempty"`
 	// Warning is for the people who run the agent; "" = none.
 	Warning string `json:"warning,omitempty"`
 }

@@ -36,6 +36,8 @@ type State struct {
 	ScopeRev  uint64    `json:"scope_rev"`       // of the scope file in force; 0 = none
 	// Boundaries: it keeps the token of a stream out of the streams below it. Relays up to 0.3.0 do not.
 	Boundaries bool `json:"boundaries,omitempty"`
+	// Trees says that the relay asks an API for its peers, and follows the planned trees in that list.
+	Trees bool `json:"trees,omitempty"`
 	// Shortages lists the shared limits that have recently run out.
 	Shortages []apitypes.Shortage `json:"shortages,omitempty"`
 }

@@ -11,6 +11,7 @@ import (
 	"github.com/moqmesh/moqmesh/internal/certs"
 	"github.com/moqmesh/moqmesh/internal/logging"
 	"github.com/moqmesh/moqmesh/internal/source"
+	"github.com/moqmesh/moqmesh/internal/text"
 	"github.com/moqmesh/moqmesh/relay/admin"
 	"github.com/moqmesh/moqmesh/relay/auth"
 	"github.com/moqmesh/moqmesh/relay/conf"
@@ -27,7 +28,7 @@ func (r *Relay) State() admin.State {
 		RelayID: strconv.FormatUint(r.Origin.ID(), 10), Node: r.node(), Trouble: r.trouble(), Version: conf.Build, Started: r.Started.UTC(),
 		Publishers: map[string]int{}, Live: []string{}, Admission: r.Sessions.State().Admission,
 		Links: r.linkCount(), Refuses: r.refuses(), Peers: r.peerLinks(), Boundaries: true,
-		Shortages: r.Accounts.Shortages(time.Now()),
+		Shortages: r.Accounts.Shortages(time.Now()), Trees: r.asksAPI(),
 	}
 	if store := cmp.Or(r.Certs, r.WebCerts); store != nil {
 		s.CertNames = store.Names()
@@ -59,6 +60,12 @@ func (r *Relay) State() admin.State {
 		s.ScopeRev = file.Rev
 	}
 	return s
+}
+
+// asksAPI reports whether the list of peers comes from a server, and not from a file.
+func (r *Relay) asksAPI() bool {
+	_, err := text.WebURL(r.Config().Cluster.ConnectAPI)
+	return err == nil
 }
 
 // overdue returns why the list of peers cannot be read. After a successful read it stays silent for one and a half
