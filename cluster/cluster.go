@@ -16,12 +16,14 @@ import (
 type Cluster struct {
 	cfg        Config
 	own        peers.Key // "" if Node is not set
-	api        *source.Source[*peers.Document]
-	cached     peers.Document // stands in for api until that has a value
-	wake       chan struct{}  // the static list has changed; holds one signal
-	joined     chan struct{}  // an inbound session has begun or ended; holds one signal
-	aliasFound chan struct{}  // a peer has turned out to be this relay; holds one signal
+	api        *source.Source[*document]
+	cached     document      // stands in for api until that has a value
+	wake       chan struct{} // the static list has changed; holds one signal
+	joined     chan struct{} // an inbound session has begun or ended; holds one signal
+	aliasFound chan struct{} // a peer has turned out to be this relay; holds one signal
+	identified chan struct{} // the hop id of a peer that we dial has changed; holds one signal
 	dns        dnsState
+	trees      appliedTrees // belongs to Run
 
 	neighbours neighbours
 
@@ -58,7 +60,7 @@ func New(cfg Config) (*Cluster, error) {
 	}
 	c := &Cluster{
 		cfg: cfg, own: own, static: cfg.Static, joined: make(chan struct{}, 1),
-		aliasFound: make(chan struct{}, 1), aliases: make(aliases),
+		aliasFound: make(chan struct{}, 1), aliases: make(aliases), identified: make(chan struct{}, 1),
 		wake: make(chan struct{}, 1), dns: dnsState{changed: make(chan struct{}, 1)},
 		set: peers.NewSet(own), adverts: peers.NewAdverts(),
 		links: make(map[peers.Key]*link), inbound: make(map[*Inbound]struct{}), dialled: make(map[*Dialled]struct{}),
@@ -134,6 +136,8 @@ func (c *Cluster) Run(ctx context.Context) error {
 			c.followAll(ctx)
 		case <-c.joined:
 			c.follow(ctx, peers.Gossip)
+		case <-c.identified:
+			c.followTrees()
 		case <-c.dns.changed:
 			c.follow(ctx, peers.DNS)
 		case <-listed:
@@ -203,6 +207,7 @@ func (c *Cluster) followList(ctx context.Context) {
 	if c.cfg.Protect != nil {
 		c.cfg.Protect(c.listed().Protected)
 	}
+	c.followTrees()
 }
 
 func (c *Cluster) wishes(owner peers.Owner) (actions []peers.Action) {

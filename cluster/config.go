@@ -15,6 +15,7 @@ import (
 	"github.com/moqmesh/moqmesh/cluster/peers"
 	"github.com/moqmesh/moqmesh/internal/source"
 	"github.com/moqmesh/moqmesh/internal/text"
+	"github.com/moqmesh/moqmesh/internal/treelist"
 	"github.com/moqmesh/moqmesh/moq"
 )
 
@@ -140,7 +141,7 @@ func (c Config) check() (own peers.Key, err error) {
 }
 
 // list opens the source of cluster.connect_api.
-func (c Config) list(own peers.Key) (*source.Source[*peers.Document], error) {
+func (c Config) list(own peers.Key) (*source.Source[*document], error) {
 	at := c.ConnectAPI
 	lines := source.Lines{
 		Reloaded:   "cluster.connect_api peer list changed",
@@ -154,17 +155,19 @@ func (c Config) list(own peers.Key) (*source.Source[*peers.Document], error) {
 		lines.Unreadable = "cluster.connect_api fetch failed; keeping current peers"
 		lines.RefusedFor = nil
 	}
-	s, err := source.New(source.Config[*peers.Document]{
+	s, err := source.New(source.Config[*document]{
 		Locations: []string{at},
-		Parse: source.One(func(doc []byte) (*peers.Document, error) {
-			d, err := peers.ParseDocument(doc, own)
+		Parse: source.One(func(doc []byte) (*document, error) {
+			d, err := parseDocument(doc, own)
 			if err == nil {
 				c.writeListCache(doc)
 			}
 			return &d, err
 		}),
-		Header: http.Header{peers.VersionHeader: {peers.Version}},
-		Client: c.Client, Log: c.Log, Lines: lines,
+		PeriodOf: func(d *document) time.Duration { return d.refresh },
+		MaxBytes: treelist.MaxDocument,
+		Header:   http.Header{peers.VersionHeader: {peers.Version}},
+		Client:   c.Client, Log: c.Log, Lines: lines,
 	})
 	if err != nil {
 		return nil, fmt.Errorf("cluster.connect_api: %w", err)

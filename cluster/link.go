@@ -50,9 +50,10 @@ type link struct {
 	outdated        time.Time   // since when live has outdated credentials; zero = it has not
 	sessions        sync.WaitGroup
 
-	mu      sync.Mutex // guards status and serving
-	status  LinkStatus
-	serving Session // nil = no session
+	mu       sync.Mutex // guards the following fields
+	status   LinkStatus
+	listedID uint64  // the last hop id on which a session and the planned trees agreed
+	serving  Session // nil = no session
 }
 
 func newLink(c *Cluster, e peers.Entry) *link {

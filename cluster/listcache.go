@@ -11,7 +11,7 @@ import (
 )
 
 // listed returns the newest document of ConnectAPI, or the cached one while there is none.
-func (c *Cluster) listed() peers.Document {
+func (c *Cluster) listed() document {
 	if d := c.api.Get(); d != nil {
 		return *d
 	}
@@ -26,13 +26,13 @@ func (c *Cluster) Listed(k peers.Key) bool {
 }
 
 // readListCache returns the document that an earlier process saved; an empty one if there is none.
-func (c Config) readListCache(own peers.Key) (d peers.Document) {
+func (c Config) readListCache(own peers.Key) (d document) {
 	if c.ConnectAPICache == "" {
 		return d
 	}
 	doc, err := os.ReadFile(c.ConnectAPICache)
 	if err == nil {
-		d, err = peers.ParseDocument(doc, own)
+		d, err = parseDocument(doc, own)
 	}
 	if err != nil && !errors.Is(err, fs.ErrNotExist) {
 		c.Log.Warn("failed to read cluster.connect_api_cache; waiting for the list", "err", err)

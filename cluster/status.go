@@ -202,6 +202,9 @@ func (l *link) publish() {
 	if s.State != l.status.State || s.Since.IsZero() {
 		s.Since = time.Now()
 	}
+	if s.HopID != l.status.HopID {
+		signal(l.c.identified)
+	}
 	l.status, l.serving = s, serving
 }
 

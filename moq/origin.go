@@ -48,6 +48,8 @@ type Origin struct {
 	monitor   monitor
 	protects  func(path string) bool // nil: none
 	protected map[string]struct{}    // paths that it matches and that have readers
+	plan      route.Plan             // nil: none
+	replan    bool                   // plan or protects has changed since Advance
 }
 
 // name is an announced path. Guarded by Origin.mu.
@@ -279,7 +281,7 @@ func (o *Origin) Claim(ctx context.Context) (release func(), ok bool) {
 func (o *Origin) Advance(now time.Time) {
 	for more := true; more; {
 		o.updateBatch(now, func(now time.Time) []route.Change {
-			changes := o.table.Advance(now)
+			changes := append(o.reportPlanLocked(), o.table.Advance(now)...)
 			next := o.table.Next()
 			changes = append(changes, o.reportCarriesLocked()...)
 			more = len(o.carries) > 0 || !next.IsZero() && !next.After(now)
@@ -313,7 +315,7 @@ func (o *Origin) reportCarriesLocked() (changes []route.Change) {
 func (o *Origin) Due() (at time.Time, changed <-chan struct{}) {
 	o.mu.Lock()
 	defer o.mu.Unlock()
-	if len(o.carries) > 0 {
+	if len(o.carries) > 0 || o.replan {
 		return o.now, o.duec
 	}
 	at = o.table.Next()

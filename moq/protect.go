@@ -8,6 +8,7 @@ func (o *Origin) Protect(match func(path string) bool) {
 	o.mu.Lock()
 	defer o.mu.Unlock()
 	o.protects = match
+	o.replan = o.replan || o.plan != nil
 	for path, n := range o.names {
 		if n.b != nil && n.b.carried.on() {
 			o.carries[path] = struct{}{}

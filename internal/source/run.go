@@ -1,6 +1,7 @@
 package source
 
 import (
+	"cmp"
 	"context"
 	"errors"
 	"time"
@@ -25,7 +26,12 @@ func (s *Source[T]) Run(ctx context.Context) error {
 	if !s.reader.shares() || s.checks.Load() == 0 {
 		s.refresh(ctx)
 	}
+	period := s.cfg.Period
 	for tries := 0; ; tries++ {
+		if next := s.period(); next != period {
+			period = next
+			tick.Reset(period)
+		}
 		soon.Stop()
 		if s.value.Load() == nil {
 			soon.Reset(backoff.After(tries+1, firstWait, s.cfg.Period))
@@ -46,6 +52,20 @@ func (s *Source[T]) Run(ctx context.Context) error {
 			s.onWatchEvent(ok, &burst, settle)
 		}
 	}
+}
+
+// period returns the time between checks. If the value asks for a shorter one, that grows back to Config.Period while
+// checks fail.
+func (s *Source[T]) period() time.Duration {
+	v := s.value.Load()
+	if v == nil || s.cfg.PeriodOf == nil {
+		return s.cfg.Period
+	}
+	period := cmp.Or(s.cfg.PeriodOf(*v), s.cfg.Period)
+	if status := s.Status(); status.Err != nil {
+		period = max(period, time.Since(status.FailingSince))
+	}
+	return min(period, s.cfg.Period)
 }
 
 // firstWait is the time until the second check if the first one brought no value. It doubles up to the period. Programs

@@ -25,6 +25,9 @@ type Config[T any] struct {
 	Parse func(docs [][]byte) (T, error)
 	// Period is the interval between checks. Zero means 30 s.
 	Period time.Duration
+	// PeriodOf returns a shorter interval that a value asks for, or 0 if it does not. It must not be negative. Nil means
+	// that no value does.
+	PeriodOf func(T) time.Duration
 	// MaxBytes is the maximum size of each file or body. Zero means 1 MiB.
 	MaxBytes int64
 	// Timeout limits an HTTP request including its body. Zero means 5 s.

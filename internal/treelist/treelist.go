@@ -12,6 +12,13 @@ import (
 // MaxBranches limits the branches of a list, and also the paths in all of them together.
 const MaxBranches = 16_384
 
+// MaxDetour limits the detour of a branch, so that those of the longest route add up to less than a surcharge, which would
+// be read as a full link.
+const MaxDetour = route.SurchargeFull / 64
+
+// MaxDocument limits a list of peers with its trees, in bytes.
+const MaxDocument = 4 << 20
+
 // List has the branches of one relay.
 type List struct {
 	Relays   map[string]Relay `json:"relays" doc:"the relays that the branches name"`
@@ -40,6 +47,9 @@ func (l *List) Check() error {
 			if _, ok := l.Relays[name]; !ok {
 				return fmt.Errorf("branch %d names %.64q, which is not in relays", i, name)
 			}
+		}
+		if b.Detour > MaxDetour {
+			return fmt.Errorf("branch %d has a detour of %d; want at most %d", i, b.Detour, MaxDetour)
 		}
 		paths += len(b.Streams)
 	}

@@ -83,7 +83,7 @@ type Candidate struct {
 	ReceivedWarm uint64 `json:"received_warm"` // price of one more subscription
 	ReceivedCold uint64 `json:"received_cold"` // price with nothing cached anywhere
 	Price        uint64 `json:"price"`
-	PriceFrom    string `json:"price_from,omitempty"` // own, declared or default; "" where nothing is pulled over a link
+	PriceFrom    string `json:"price_from,omitempty"` // own, declared, default, tree or detour; "" where nothing is pulled over a link
 	Warm         uint64 `json:"warm"`
 	Cold         uint64 `json:"cold"`
 	// Surcharge is what the sums include because the last link is full, suspect or down.
