@@ -23,6 +23,7 @@ type beater struct {
 	compat   compat
 	watch    *watcher
 	orders   *orders
+	prober   *prober
 	failures *failureLog
 	usual    time.Duration // interval requested by the API
 }
@@ -58,6 +59,7 @@ func (b *beater) once(ctx context.Context) (wait time.Duration, err error) {
 	}
 	began := time.Now()
 	beat := b.builder.beat(began, o, b.orders.done(b.api))
+	beat.RoundTrips = b.prober.results(b.api)
 	reply, err := b.exchange(ctx, beat)
 	if err != nil {
 		b.builder.reset()
@@ -65,6 +67,7 @@ func (b *beater) once(ctx context.Context) (wait time.Duration, err error) {
 		return 0, err
 	}
 	b.builder.acknowledged(reply)
+	b.prober.want(time.Now(), b.api, reply.Probe)
 	b.failures.note("files of an API are ignored", b.to.Base.String(), b.orders.take(b.api, beat, reply))
 	b.failures.note("the API warns", b.to.Base.String(), warning(reply))
 	b.usual = nextBeat(reply)

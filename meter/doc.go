@@ -8,6 +8,7 @@
 //	watch   polls the admin port and the kernel, and keeps the latest observation
 //	beat    one for each API: sends the observation and takes orders
 //	apply   carries out the orders and retries until they are done
+//	prober  measures the round trips to the relays that an API names
 //	usage   reads the session log and uploads it
 //
 // The logic is in types without IO (gauge, beatBuilder, orders, tail), to which the time is passed.

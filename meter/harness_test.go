@@ -220,7 +220,7 @@ func (f folder) config(apis ...string) Config {
 }
 
 // start runs an agent until stop is called.
-func start(t *testing.T, h *host, c Config) (stop func()) {
+func start(t *testing.T, h *host, c Config, prepare ...func(*Meter)) (stop func()) {
 	t.Helper()
 	if problems := c.Validate(); len(problems) > 0 {
 		t.Fatal(problems)
@@ -230,6 +230,9 @@ func start(t *testing.T, h *host, c Config) (stop func()) {
 		t.Fatal(err)
 	}
 	m.keys = nil // key files are not watched, which does not work with simulated time
+	for _, p := range prepare {
+		p(m)
+	}
 	ctx, cancel := context.WithCancel(context.Background())
 	done := make(chan struct{})
 	go func() { defer close(done); m.Run(ctx) }()

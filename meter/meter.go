@@ -36,6 +36,7 @@ type Meter struct {
 	watch    *watcher
 	beats    []*beater // one for each API; none without a node id
 	apply    *applier
+	prober   *prober
 	scopes   *scopePoller     // nil with a node id, or without a scope file
 	usage    *reporter        // nil without a session log
 	running  *runningReporter // likewise
@@ -70,10 +71,11 @@ func New(ctx context.Context, cfg Config, opts Options) (*Meter, error) {
 	}
 	m.apply = &applier{orders: orders, relay: relay(), scopeFile: cfg.ScopeFile, coordinator: cfg.CoordinatorFile, failures: failures}
 	m.apply.recall()
+	m.prober = newProber(len(cfg.API), log)
 	for i, api := range clients.apis() {
 		if cfg.Node != "" {
 			m.beats = append(m.beats, &beater{
-				api: i, to: api, watch: m.watch, orders: orders, failures: failures, builder: m.newBuilder(),
+				api: i, to: api, watch: m.watch, orders: orders, prober: m.prober, failures: failures, builder: m.newBuilder(),
 			})
 		}
 	}
@@ -130,6 +132,7 @@ func (m *Meter) serve(ctx context.Context, ports httpserve.Group) error {
 	if len(m.beats) > 0 {
 		g.Go(func() error { return m.watch.run(ctx) })
 		g.Go(func() error { return m.apply.run(ctx) })
+		g.Go(func() error { return m.prober.run(ctx) })
 	}
 	for _, b := range m.beats {
 		g.Go(func() error { return b.run(ctx) })
