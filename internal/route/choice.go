@@ -69,7 +69,7 @@ const (
 	Only           Reason = iota // there is no other route
 	Present                      // the other peer has gone or is leaving
 	Identified                   // the other hop list contains an unknown hop
-	Cheaper                      // lower marginal cost, or equal and lower cold cost
+	Cheaper                      // lower marginal cost, or equal and lower cold cost, or a hub's cheaper last link
 	Here                         // published in this process
 	Shorter                      // fewer hops
 	Tie                          // lower hash of name and neighbour; without metrics, of name and hop list

@@ -28,10 +28,11 @@
 // whose source we are; then the connection is lost. Among equals, a list of known hops comes first. After that:
 //
 //  1. Choose the publisher by its own price. Of standbys with one price, take the one that works (feasible.go).
-//  2. Our height is the cheapest cold cost to that publisher, then a hash (height.go).
+//  2. Our height is the cheapest cold cost to that publisher, then the send price (sendprice.go), then a hash (height.go).
 //  3. Pull only from a lower neighbour (feasible.go).
 //  4. Among those, take the lowest marginal cost, without our own share in a discount (marginal.go). Ties go to the
-//     lower cold cost, this process, fewer hops, the lower hash and the later announcement (order.go).
+//     lower cold cost, the cheaper last link if we have a send price, this process, fewer hops, the lower hash and the
+//     later announcement (order.go).
 //  5. A second route is one that its neighbour uses anyway (protect.go).
 //
 // docs/internals/routing-rules.md says why routes then come to rest and form no loop, what applies without metrics, and what
@@ -96,6 +97,7 @@
 // A table does not limit the number of routes: a session limits the announcements of its peer,
 // and each takes about 130 bytes here. Everything else that is remembered for a name is limited
 // (64 withdrawals, 16 silent neighbours) and expires. A call takes time proportional to
-// the routes of the name, or to the names of the connection; a change of health, to the carried names.
+// the routes of the name, or to the names of the connection; a change of health, to the carried names;
+// a change of a cluster peer's price, or of our send price, to all names.
 // Config.Batch spreads that over several calls.
 package route

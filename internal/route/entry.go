@@ -8,6 +8,7 @@ type entry struct {
 	routes       []received // one for each peer
 	serving      source     // the source that we pull from
 	lowest       *link      // of the route that we have our height from; valid while one serves
+	sendPrice    sendPrice  // ours, as of the last review
 	byWarm       bool       // a feasible route lacks metrics, so all are compared by their warm costs
 	why          Reason     // why that one
 	shown        view       // what readers are told

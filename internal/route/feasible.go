@@ -116,12 +116,12 @@ func (t *Table) keepDownhill(e *entry, idleStandby uint64) {
 			return c
 		}
 		return cmp.Or(
-			a.heightOver(self).compare(e.name, b.heightOver(self)),
+			e.heightOver(a, self).compare(e.name, e.heightOver(b, self)),
 			cmp.Compare(b.linkCost(), a.linkCost()),
 			cmp.Compare(a.arrival, b.arrival),
 		)
 	})
-	own := lowest.heightOver(self)
+	own := e.heightOver(lowest, self)
 	e.lowest = lowest.link
 	e.demote(uphill, func(r *received) bool {
 		works := idleStandby != 0 && r.partial() && r.shared() > 0 && r.chain.publisher() != idleStandby

@@ -90,7 +90,7 @@ func (h *harness) route(op [4]byte, i int) Route {
 		r.Metrics = &Metrics{
 			Fallback: op[3]&0x20 != 0, Partial: op[3]&0x40 != 0, Working: op[3]&0x80 != 0, Price: uint64(op[0] & 1),
 			Marginal: r.Warm, Unshared: int(op[0]>>4) - 2, Height: uint64(op[1] & 7), Free: int(op[1]>>4) - 2,
-			Cheapest: hops[:op[0]%4],
+			Cheapest: hops[:op[0]%4], SendPrice: Price{uint64(op[1] & 3), op[1]&8 != 0}, Pays: Price{uint64(op[2] & 3), op[0]&2 != 0},
 		}
 	}
 	return r

@@ -114,6 +114,9 @@ type link struct {
 	forwards bool   // it has announced broadcasts of others
 	listed   uint64 // its id in Table.relays; 0 = it is not there
 
+	senderID  uint64 // its id in sender.links; 0 = it is not there
+	peerPrice peerPrice
+
 	surcharged entrySet // names that pay for its bad health, or whose own rate does not fit
 	bookings   bookings
 }

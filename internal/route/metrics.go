@@ -27,6 +27,13 @@ type Metrics struct {
 	Height   uint64
 	Free     int
 	Cheapest []uint64
+
+	// SendPrice orders equal heights. It is that of the relay at the end of the cheapest route's last link with a price,
+	// and is not set if that relay has none.
+	SendPrice Price
+	// Pays is the price at which the relay pulls from the reader, who derives its own send price from that. It is not set
+	// for the relay's own broadcasts, nor by relays up to 0.4.0.
+	Pays Price
 }
 
 // Equal reports whether both say the same. Either can be nil.
@@ -36,7 +43,8 @@ func (m *Metrics) Equal(o *Metrics) bool {
 	}
 	return m.Fallback == o.Fallback && m.Partial == o.Partial && m.Price == o.Price && m.Working == o.Working &&
 		m.Marginal == o.Marginal && m.Unshared == o.Unshared && m.Viewed == o.Viewed &&
-		m.Height == o.Height && m.Free == o.Free && slices.Equal(m.Cheapest, o.Cheapest)
+		m.Height == o.Height && m.Free == o.Free && slices.Equal(m.Cheapest, o.Cheapest) &&
+		m.SendPrice == o.SendPrice && m.Pays == o.Pays
 }
 
 // compact returns nil if m follows from the cold cost, as it does for most routes, and otherwise a copy.
@@ -60,17 +68,20 @@ func expand(m *Metrics, cold uint64) Metrics {
 func (r *received) setMetrics(m Metrics, self uint64) {
 	hops := r.chain.hops
 	if self != 0 && slices.Contains(m.Cheapest, self) || len(m.Cheapest) >= maxHops {
-		m.Height, m.Free, m.Cheapest = r.cold, wireHops, nil
+		m.Height, m.Free, m.Cheapest, m.SendPrice = r.cold, wireHops, nil, Price{}
 	}
 	if m.Cheapest != nil {
 		m.Cheapest = append(slices.Clip(m.Cheapest), hops[len(hops)-1])
 	}
 	m.Marginal, m.Height, m.Price = min(m.Marginal, r.cold), min(m.Height, r.cold), min(m.Price, MaxCost)
 	m.Unshared, m.Free = min(max(m.Unshared, 0), len(hops)-1), min(max(m.Free, 0), wireHops)
+	r.sendPrice = sendPriceOf(m.SendPrice)
+	m.SendPrice, m.Pays = Price{}, Price{} // they are stored elsewhere, so that most routes compact to nil
 	r.hasMetrics, r.stated = true, compact(m, r.cold)
 }
 
-// metrics returns those of the route, as far as its link tells. Cheapest includes the neighbour.
+// metrics returns those of the route, as far as its link tells. Cheapest includes the neighbour. SendPrice and Pays
+// are left out.
 func (r *received) metrics() Metrics {
 	warm, cold := r.offered()
 	switch {
@@ -108,10 +119,10 @@ func (r *received) fallback() bool { return r.stated != nil && r.stated.Fallback
 // lowest.
 func (e *entry) extend(r, lowest *received) Metrics {
 	_, cold := r.cost()
-	theirs, own := r.metrics(), lowest.heightOver(0)
+	theirs, own := r.metrics(), e.heightOver(lowest, 0)
 	m := Metrics{
 		Partial: theirs.Partial, Price: theirs.Price, Working: e.working(r),
-		Marginal: r.addLink(theirs.Marginal), Height: own.cost, Free: own.free,
+		Marginal: r.addLink(theirs.Marginal), Height: own.cost, Free: own.free, SendPrice: own.sendPrice.price(),
 	}
 	if m.Marginal < cold {
 		m.Unshared = theirs.Unshared + 1

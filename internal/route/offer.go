@@ -42,6 +42,14 @@ func (t *Table) fits(r Reader, hops []uint64) bool {
 // it. Changes are delayed, but not for readers on the old, the new or an intermediate route: some
 // are about to create a loop, the others were told something else before.
 func (t *Table) Offer(name string, r Reader) (Choice, bool) {
+	c, ok := t.selectOffer(name, r)
+	if c.Metrics != nil && len(c.Hops) > 0 {
+		c.Metrics.Pays = PriceOf(t.sender.pays(r.ID))
+	}
+	return c, ok
+}
+
+func (t *Table) selectOffer(name string, r Reader) (Choice, bool) {
 	e := t.names[name]
 	if e == nil {
 		return Choice{}, false

@@ -62,7 +62,12 @@ func (e *entry) compareCost(a, b *received) int {
 	return cmp.Compare(aCold, bCold)
 }
 
+// breakTie orders routes of equal cost. Where prices differ by direction, it first prefers the cheaper last link: more of
+// that route can be shared, so the next relay gets the broadcast for less.
 func (e *entry) breakTie(a, b *received) (int, Reason) {
+	if c := cmp.Compare(a.unsharedPrice(), b.unsharedPrice()); c != 0 && e.sendPrice != 0 {
+		return c, Cheaper
+	}
 	if c := compareBool(!a.link.peer.IsLocal(), !b.link.peer.IsLocal()); c != 0 {
 		return c, Here
 	}

@@ -61,6 +61,20 @@ func TestMeshSettlesWithAlarms(t *testing.T) {
 	eachMesh(t, kindOfMesh{alarms: true}, func(t *testing.T, seed int, m *mesh) { m.settles(t, seed) })
 }
 
+// TestMeshSettlesWithSendPrices: the same if each relay sets the price of what it sends, alone and beside relays of 0.4.0.
+func TestMeshSettlesWithSendPrices(t *testing.T) {
+	kinds := map[string]kindOfMesh{
+		"alone":           {bySender: true},
+		"older relays":    {bySender: true, older: true, alarms: true},
+		"without metrics": {bySender: true, bare: true},
+	}
+	for name, k := range kinds {
+		t.Run(name, func(t *testing.T) {
+			eachMesh(t, k, func(t *testing.T, seed int, m *mesh) { m.settles(t, seed) })
+		})
+	}
+}
+
 // TestMeshSettlesWithoutMetrics: the same if half of the links carry only the two costs.
 func TestMeshSettlesWithoutMetrics(t *testing.T) {
 	eachMesh(t, kindOfMesh{bare: true}, func(t *testing.T, seed int, m *mesh) { m.settles(t, seed) })
@@ -225,6 +239,9 @@ type kindOfMesh struct {
 	bare  bool     // half of the links carry no metrics
 	cost  CostKind // of all links
 
+	bySender bool // a link's price is at first that of the node that sends
+	older    bool // a quarter of the nodes know no send prices
+
 	alarms, protected bool // see mesh
 }
 
@@ -250,10 +267,24 @@ func randomMesh(seed uint64, k kindOfMesh) *mesh {
 			}
 		}
 	}
+	if k.bySender {
+		m.priceBySender(m.randomPrice, k.older)
+	}
 	for _, l := range m.links {
 		m.connect(l)
 	}
 	return m
+}
+
+// priceBySender gives each node one price for all that it sends. With older, a quarter of the nodes know no send prices.
+func (m *mesh) priceBySender(price func() Price, older bool) {
+	prices := make([]Price, len(m.nodes))
+	for i, n := range m.nodes {
+		prices[i], n.older = price(), older && m.rng.IntN(4) == 0
+	}
+	for _, l := range m.links {
+		l.price = [2]Price{prices[l.b], prices[l.a]}
+	}
 }
 
 // suffer causes random events. In the end there is a publisher.

@@ -6,12 +6,13 @@ import "slices"
 type received struct {
 	link           *link
 	chain          *chain
-	contradictedBy *link    // a neighbour on the route that says that it uses other hops; nil = none
-	warm, cold     uint64   // as received
-	stated         *Metrics // see compact; valid if hasMetrics
-	arrival        uint64   // counter over the whole table: higher is newer
-	at             int32    // index in link.entries
-	refused        State    // Looped or TooLong; else Standby
+	contradictedBy *link     // a neighbour on the route that says that it uses other hops; nil = none
+	warm, cold     uint64    // as received
+	stated         *Metrics  // see compact; valid if hasMetrics
+	arrival        uint64    // counter over the whole table: higher is newer
+	at             int32     // index in link.entries
+	refused        State     // Looped or TooLong; else Standby
+	sendPrice      sendPrice // in the neighbour's height
 	planned        planned
 	health         routeHealth
 	presence       presence // as of the last review

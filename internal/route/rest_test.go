@@ -23,6 +23,8 @@ type crowd struct {
 	ranks      []int // order of the relays' hashes for the name
 	apart      bool  // each publisher has different content
 	wide       bool  // links take up to 80 ms, not 1 to 20
+	bySender   bool  // each relay sends for one of tiedPrices, whatever links says
+	older      bool  // with bySender: a quarter of the relays know no send prices
 }
 
 // build builds the mesh. seed determines latencies and when viewers come, within a second.
@@ -40,6 +42,11 @@ func (c crowd) build(seed uint64) *mesh {
 		l := parseLink(text)
 		l.delay = time.Duration(1+rng.IntN(longest)) * time.Millisecond
 		m.links = append(m.links, l)
+	}
+	if c.bySender {
+		m.priceBySender(func() Price { return PriceOf(uint64(tiedPrices[rng.IntN(len(tiedPrices))])) }, c.older)
+	}
+	for _, l := range m.links {
 		m.connect(l)
 	}
 	first, span := rng.IntN(2)*3000, []int{1, 100, 1000}[rng.IntN(3)]

@@ -27,14 +27,17 @@ func relays(n int, links ...string) *mesh {
 	return m
 }
 
-// parseLink parses a link such as "0-1:10".
+// parseLink parses a link such as "0-1:10", or "0-1:10/3" if relay 0 pays 10 and relay 1 pays 3.
 func parseLink(text string) *simLink {
 	l := &simLink{delay: 10 * time.Millisecond}
-	var price uint64
-	if _, err := fmt.Sscanf(text, "%d-%d:%d", &l.a, &l.b, &price); err != nil {
+	var price, back uint64
+	switch n, err := fmt.Sscanf(text, "%d-%d:%d/%d", &l.a, &l.b, &price, &back); {
+	case n == 3:
+		back = price
+	case err != nil:
 		panic(err)
 	}
-	l.price = [2]Price{PriceOf(price), PriceOf(price)}
+	l.price = [2]Price{PriceOf(price), PriceOf(back)}
 	return l
 }
 

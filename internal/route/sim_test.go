@@ -63,6 +63,7 @@ type simNode struct {
 	m       *mesh
 	at      int
 	id      uint64
+	older   bool // like a relay of 0.4.0, it neither sends nor reads the metrics for send prices
 	fresh   func() decider
 	d       decider
 	ends    map[Peer]*simEnd // connections to other nodes
@@ -264,6 +265,9 @@ func (n *simNode) tell(name string, p Peer) {
 	end := n.ends[p]
 	_, ours := end.peer.d.(*Table)
 	c, ok := n.d.Offer(name, Reader{ID: end.peer.id, Metrics: ours && !end.link.bare})
+	if c.Metrics != nil && (n.older || end.peer.older) {
+		c.Metrics.Pays, c.Metrics.SendPrice = Price{}, Price{}
+	}
 	old, was := end.announced[name]
 	if ok {
 		n.check(c, end.peer.id)

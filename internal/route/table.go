@@ -48,6 +48,7 @@ type Table struct {
 	names     map[string]*entry
 	chains    chains
 	relays    relayIDs
+	sender    sender
 	agenda    agenda
 	backlog   []*entry // names that wait to be reviewed, the next ones last
 	carried   entrySet // names that are pulled through us, asked for or sought
@@ -64,7 +65,7 @@ func New(cfg Config) *Table {
 	cfg.MaxHops = cmp.Or(cfg.MaxHops, maxHops)
 	return &Table{
 		cfg: cfg, links: make(map[Peer]*link), names: make(map[string]*entry), chains: make(chains), relays: make(relayIDs),
-		unhealthy: make(map[*link]struct{}),
+		unhealthy: make(map[*link]struct{}), sender: sender{links: make(map[uint64][]*link)},
 	}
 }
 
@@ -80,6 +81,7 @@ func (t *Table) SetLink(now time.Time, p Peer, l Link) []Change {
 		k = &link{Link: l, peer: p}
 		t.links[p] = k
 		t.relays.update(k)
+		t.sender.update(k, at)
 		t.listLimited(k)
 		t.listHealth(k)
 		return nil
@@ -93,9 +95,14 @@ func (t *Table) SetLink(now time.Time, p Peer, l Link) []Change {
 	if t.listHealth(k); k.Link == l {
 		return t.reviewAll(t.affected(k), at)
 	}
+	id, paid := k.senderID, t.sender.pays(k.senderID)
 	k.Link = l
 	t.relays.update(k)
+	t.sender.update(k, at)
 	t.listLimited(k)
+	if k.senderID == id && t.sender.pays(id) != paid { // every offer to the neighbour has that price
+		return t.reviewAll(t.allNames(), at)
+	}
 	return t.reviewAll(k.entries, at)
 }
 
@@ -114,6 +121,9 @@ func (t *Table) Learn(now time.Time, p Peer, name string, r Route) ([]Change, er
 	}
 	if r.Metrics != nil && !p.IsLocal() {
 		got.setMetrics(*r.Metrics, t.cfg.Self)
+	}
+	if got.relays() > 0 {
+		t.sender.learn(k, r.Metrics, at)
 	}
 	changed := t.put(e, k, got)
 	e.compareWithOthers(k)
@@ -232,6 +242,7 @@ func (t *Table) Lose(now time.Time, p Peer) []Change {
 	}
 	k.gone = true
 	t.relays.update(k)
+	t.sender.update(k, at)
 	t.listLimited(k)
 	t.listHealth(k)
 	touched := append(t.dropDownstream(k), k.entries...)
@@ -282,6 +293,9 @@ func (t *Table) Feed(now time.Time, name string, p Peer, on bool) []Change {
 func (t *Table) Advance(now time.Time) []Change {
 	at := t.epoch.at(now)
 	changes := t.reviewBacklog(nil, at)
+	if t.sender.nextAt.past(at) {
+		changes = append(changes, t.applySendPrice(at)...)
+	}
 	if t.balanceAt.past(at) {
 		changes = t.balanceAll(changes, at)
 	}
@@ -296,12 +310,14 @@ func (t *Table) Next() time.Time {
 	if len(t.backlog) > 0 {
 		return t.epoch.time(t.epoch.last)
 	}
-	return t.epoch.time(sooner(t.agenda.next(), t.balanceAt))
+	next := sooner(t.agenda.next(), t.balanceAt)
+	return t.epoch.time(sooner(next, t.sender.nextAt))
 }
 
 // review decides about a name and appends its changes. touched: its routes have changed.
 func (t *Table) review(changes []Change, e *entry, at instant, touched bool) []Change {
 	serving, shown, delayed := e.serving, e.shown, e.former
+	e.sendPrice = t.sender.price
 	touched = t.expire(e, at) || touched
 	touched = t.plan != nil && t.applyPlan(e) || touched
 	touched = e.assess(at) || touched

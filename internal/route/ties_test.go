@@ -25,15 +25,23 @@ func TestGridComesToRest(t *testing.T) {
 	}
 	for seed := range uint64(testtool.Rounds(100, 1000, 10_000)) {
 		grid.ranks = rand.New(rand.NewPCG(seed, 11)).Perm(grid.relays)
-		grid.rests(t, seed)
+		grid.restsAtAllPrices(t, seed)
 	}
+}
+
+// restsAtAllPrices checks the mesh with its own prices, and with prices by sender. For odd seeds, those meet relays of 0.4.0.
+func (c crowd) restsAtAllPrices(t *testing.T, seed uint64) {
+	t.Helper()
+	c.rests(t, seed)
+	c.bySender, c.older = true, seed%2 == 1
+	c.rests(t, seed)
 }
 
 // The long form checks each mesh of four relays with each set of viewers and each order of the relays' hashes.
 func TestAllSmallMeshesComeToRest(t *testing.T) {
 	const meshes, audiences, orders = 4 * 4 * 4 * 4 * 4 * 4, 2 * 2 * 2, 4 * 3 * 2
 	for n := 0; n < meshes*audiences*orders && !t.Failed(); n += testtool.Rounds(997, 97, 1) {
-		smallMesh(n).rests(t, uint64(n))
+		smallMesh(n).restsAtAllPrices(t, uint64(n))
 	}
 }
 
@@ -78,6 +86,6 @@ func TestMeshesWithTiesComeToRest(t *testing.T) {
 			}
 		}
 		c.ranks = rng.Perm(c.relays)
-		c.rests(t, seed)
+		c.restsAtAllPrices(t, seed)
 	}
 }

@@ -15,6 +15,8 @@ const (
 	flagWorking
 	flagCheapest
 	flagViewed
+	flagPays
+	flagSendPrice
 )
 
 // EncodeMetrics returns the metrics of an offer with its cold cost, or nil if it has none.
@@ -24,10 +26,17 @@ func EncodeMetrics(c route.Choice) []byte {
 		return nil
 	}
 	flags := flagIf(m.Fallback, flagFallback) | flagIf(m.Partial, flagPartial) | flagIf(m.Working, flagWorking) |
-		flagIf(m.Cheapest != nil, flagCheapest) | flagIf(m.Viewed, flagViewed)
+		flagIf(m.Cheapest != nil, flagCheapest) | flagIf(m.Viewed, flagViewed) |
+		flagIf(m.Pays.Set, flagPays) | flagIf(m.SendPrice.Set, flagSendPrice)
 	numbers := []uint64{flags, c.Cold, m.Price, m.Marginal, uint64(m.Unshared), m.Height, uint64(m.Free)}
 	if m.Cheapest != nil {
 		numbers = append(append(numbers, uint64(len(m.Cheapest))), m.Cheapest...)
+	}
+	if m.Pays.Set {
+		numbers = append(numbers, m.Pays.Cost)
+	}
+	if m.SendPrice.Set {
+		numbers = append(numbers, m.SendPrice.Cost)
 	}
 	var b []byte
 	for _, n := range numbers {
@@ -62,6 +71,12 @@ func withMetrics(to route.Route, encoded []byte) (route.Route, error) {
 		for i := range m.Cheapest {
 			m.Cheapest[i] = r.Varint()
 		}
+	}
+	if flags&flagPays != 0 {
+		m.Pays = route.PriceOf(r.Varint())
+	}
+	if flags&flagSendPrice != 0 {
+		m.SendPrice = route.PriceOf(r.Varint())
 	}
 	if err := r.Err(); err != nil {
 		return to, fmt.Errorf("route metrics: %w", err)

@@ -7,30 +7,43 @@ import (
 	"github.com/moqmesh/moqmesh/internal/route"
 )
 
-var sampleMetrics = []byte{0x0d, 0x43, 0xf3, 0x43, 0xe8, 5, 1, 0x43, 0xf2, 2, 2, 9, 11}
+var (
+	// olderMetrics are as relays up to 0.4.0 send them.
+	olderMetrics  = []byte{0x0d, 0x43, 0xf3, 0x43, 0xe8, 5, 1, 0x43, 0xf2, 2, 2, 9, 11}
+	sampleMetrics = []byte{0x40, 0x6d, 0x43, 0xf3, 0x43, 0xe8, 5, 1, 0x43, 0xf2, 2, 2, 9, 11, 15, 0}
+)
 
 func TestMetricsOnTheWire(t *testing.T) {
-	want := &route.Metrics{
+	older := route.Metrics{
 		Fallback: true, Working: true, Price: 1000, Marginal: 5, Unshared: 1, Height: 1010, Free: 2, Cheapest: []uint64{9, 11},
 	}
-	if got := EncodeMetrics(route.Choice{Cold: 1011, Metrics: want}); !bytes.Equal(got, sampleMetrics) {
-		t.Errorf("encoded as % x, want % x", got, sampleMetrics)
+	sample := older
+	sample.Pays, sample.SendPrice = route.PriceOf(15), route.PriceOf(0)
+	for want, encoded := range map[*route.Metrics][]byte{&older: olderMetrics, &sample: sampleMetrics} {
+		if got := EncodeMetrics(route.Choice{Cold: 1011, Metrics: want}); !bytes.Equal(got, encoded) {
+			t.Errorf("encoded as % x, want % x", got, encoded)
+		}
+		wantMetrics(t, encoded, want)
+		for n := 1; n < len(encoded); n++ {
+			if _, err := withMetrics(route.Route{}, encoded[:n]); err == nil {
+				t.Errorf("the first %d bytes of % x are accepted", n, encoded)
+			}
+		}
 	}
 	later := append(bytes.Clone(sampleMetrics), 7, 7)
-	later[0] |= 0x20
-	for _, encoded := range [][]byte{sampleMetrics, later} {
-		if r, err := withMetrics(route.Route{}, encoded); err != nil || r.Cold != 1011 || !r.Metrics.Equal(want) {
-			t.Errorf("% x reads as cold %d, %+v, %v", encoded, r.Cold, r.Metrics, err)
-		}
-	}
-	for n := 1; n < len(sampleMetrics); n++ {
-		if _, err := withMetrics(route.Route{}, sampleMetrics[:n]); err == nil {
-			t.Errorf("the first %d bytes are accepted", n)
-		}
+	later[1] |= 0x80
+	wantMetrics(t, later, &sample)
+}
+
+func wantMetrics(t *testing.T, encoded []byte, want *route.Metrics) {
+	t.Helper()
+	if r, err := withMetrics(route.Route{}, encoded); err != nil || r.Cold != 1011 || !r.Metrics.Equal(want) {
+		t.Errorf("% x reads as cold %d, %+v, %v", encoded, r.Cold, r.Metrics, err)
 	}
 }
 
 func FuzzMetrics(f *testing.F) {
+	f.Add(olderMetrics)
 	f.Add(sampleMetrics)
 	f.Fuzz(func(t *testing.T, encoded []byte) {
 		r, err := withMetrics(route.Route{}, encoded)
