@@ -57,7 +57,9 @@ func (s playbackAPI) Playback() (v apitypes.Playback, ok bool) {
 	}
 	var regions []apitypes.RegionPlayback
 	for _, r := range s.tracker.Fleet().Regions {
-		regions = append(regions, apitypes.RegionPlayback{ID: r.ID, Name: cmp.Or(r.Name, r.ID)})
+		if !r.Transit {
+			regions = append(regions, apitypes.RegionPlayback{ID: r.ID, Name: cmp.Or(r.Name, r.ID)})
+		}
 	}
 	return s.playback.Figures(time.Now(), regions), true
 }

@@ -293,7 +293,9 @@ func current(v fleet.Overview, a fleet.Alert) bool {
 		return (v.Store != nil) == (a.Type == fleet.StoreDown)
 	}
 	if a.Subject() == "fleet" {
-		serves := slices.ContainsFunc(v.Regions, func(r fleet.RegionFull) bool { return r.Condition == fleet.Up || r.Condition == fleet.Partly })
+		serves := slices.ContainsFunc(v.Regions, func(r fleet.RegionFull) bool {
+			return r.Edges > 0 && (r.Condition == fleet.Up || r.Condition == fleet.Partly)
+		})
 		return serves == (a.Type == fleet.FleetUp)
 	}
 	if a.Scope != "" {

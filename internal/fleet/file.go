@@ -42,9 +42,11 @@ type Region struct {
 	ID     string
 	Name   string // for people; the id if the file gives none
 	Origin Node
-	Edges  []Node // at least one, unless OriginServes
+	Edges  []Node // at least one, unless OriginServes or Transit
 	// OriginServes: viewers are offered the origin like an edge.
 	OriginServes bool
+	// Transit is set for a region that only passes broadcasts on to others. It has no edges and serves no viewers.
+	Transit bool
 	// Prepaid is the rate to viewers that is paid for anyway, and Capacity the most that it can send; in bit/s, 0 = not stated.
 	Prepaid, Capacity uint64
 }

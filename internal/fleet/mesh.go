@@ -92,8 +92,8 @@ func (s *topology) peer(n, to *node, spare bool) Peer {
 	return p
 }
 
-// rankOrigins orders the origins: home, then by the price of their link with it, then as in the file. Those that
-// have joined come last.
+// rankOrigins orders the origins: home, then by the price of their link with it, then as in the file. Those of
+// transit regions follow, and those that have joined come last.
 func (s *topology) rankOrigins() {
 	s.origins = []*node{s.home}
 	for _, r := range s.regions {
@@ -104,6 +104,9 @@ func (s *topology) rankOrigins() {
 	price := func(n *node) uint64 {
 		if n.Joined {
 			return math.MaxUint64
+		}
+		if n.region.Transit {
+			return math.MaxUint64 - 1
 		}
 		return s.file.LinkCost(n.region.ID, s.file.Home)
 	}

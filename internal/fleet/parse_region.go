@@ -3,6 +3,7 @@ package fleet
 import (
 	"errors"
 	"net/url"
+	"slices"
 	"strconv"
 	"strings"
 
@@ -27,10 +28,13 @@ func (p *parser) regions(f fields) {
 			}
 		}
 	}
+	if len(p.file.Regions) > 0 && !slices.ContainsFunc(p.file.Regions, func(r Region) bool { return !r.Transit }) {
+		p.add(f.at("regions"), "all regions are transit regions, so none serves viewers")
+	}
 }
 
 func (p *parser) region(v value) (r Region, ok bool) {
-	f, ok := p.fields(v, "a region", "id", "name", "origin", "edges", "prepaid", "capacity")
+	f, ok := p.fields(v, "a region", "id", "name", "origin", "edges", "transit", "prepaid", "capacity")
 	if !ok {
 		return r, false
 	}
@@ -46,6 +50,11 @@ func (p *parser) region(v value) (r Region, ok bool) {
 	} else {
 		p.add(f.start, "%s: no origin", what)
 	}
+	r.Transit = p.boolean(f, "transit", false)
+	if r.Transit {
+		p.checkTransit(f, r)
+		return r, true
+	}
 	edges, listed := p.list(f, what, "edges")
 	if listed && len(edges) == 0 && !r.OriginServes {
 		p.add(f.start, "%s: no edges", what)
@@ -54,6 +63,21 @@ func (p *parser) region(v value) (r Region, ok bool) {
 		r.Edges = append(r.Edges, p.edge(e))
 	}
 	return r, true
+}
+
+// checkTransit reports the keys of a transit region that are about viewers.
+func (p *parser) checkTransit(f fields, r Region) {
+	if edges, _ := p.list(f, "region "+r.ID, "edges"); len(edges) > 0 {
+		p.add(f.at("edges"), "region %s: a transit region has no edges", r.ID)
+	}
+	if r.OriginServes {
+		p.add(f.at("transit"), "region %s: a transit region serves no viewers, but its origin has viewers set", r.ID)
+	}
+	for _, key := range []string{"prepaid", "capacity"} {
+		if f.has(key) {
+			p.warn(f.at(key), "region %s: %s has no effect, because a transit region serves no viewers", r.ID, key)
+		}
+	}
 }
 
 var nodeKeys = []string{"id", "url", "metro", "asn", "cost", "routes", "viewers"}

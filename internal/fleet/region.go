@@ -13,14 +13,22 @@ func (r *region) serving() []*node {
 	return r.nodes[1:]
 }
 
+// IsTransit reports whether the fleet has a transit region with an id.
+func (f *File) IsTransit(region string) bool {
+	return slices.ContainsFunc(f.Regions, func(r Region) bool { return r.ID == region && r.Transit })
+}
+
 // OriginServes reports whether viewers connect to the region's origin, which is then counted in Edges.
 func (r RegionFull) OriginServes() bool { return r.Edges == len(r.Nodes) }
 
 // judge returns the region's state for alerts, and the reason. Cordoned nodes are ignored, because the operator knows
-// about them. If all edges are cordoned there is nothing to report.
+// about them. If all edges are cordoned there is nothing to report. A transit region is never down: it has no viewers,
+// and the alert about its relay says the rest.
 func (r *region) judge() (is NodeStatus, reason string) {
 	origin := r.nodes[0]
 	switch {
+	case r.Transit:
+		return Up, ""
 	case origin.cordoned, !r.stranded():
 	case origin.lost:
 		return Down, "origin down"
@@ -62,6 +70,9 @@ func (r *region) closed() bool {
 
 // condition returns the health with its reason: see RegionStatus.
 func (r *region) condition() NodeStatus {
+	if r.Transit {
+		return r.nodes[0].status
+	}
 	edges := r.serving()
 	is := func(status NodeStatus) func(*node) bool { return func(n *node) bool { return n.status == status } }
 	switch h, _ := r.health(); {
@@ -80,7 +91,7 @@ func (r *region) condition() NodeStatus {
 // health returns the displayed health and the number of edges that are up. Edges without a heartbeat so far may serve;
 // cordoned and saturated ones do not.
 func (r *region) health() (h Health, up int) {
-	hope := false
+	hope := r.Transit && r.nodes[0].status != Down
 	for _, n := range r.serving() {
 		switch n.status {
 		case Up:
@@ -98,11 +109,21 @@ func (r *region) health() (h Health, up int) {
 	return Degraded, up
 }
 
-// health returns the health of the fleet: that of its regions if they all have the same.
+// servingRegions returns the regions that serve viewers, of which a fleet has at least one.
+func (s *topology) servingRegions() []*region {
+	isTransit := func(r *region) bool { return r.Transit }
+	if !slices.ContainsFunc(s.regions, isTransit) {
+		return s.regions
+	}
+	return slices.DeleteFunc(slices.Clone(s.regions), isTransit)
+}
+
+// health returns the health of the fleet: that of its regions if they all have the same. A transit region cannot make up
+// for the failure of all others.
 func (s *topology) health() Health {
-	all, _ := s.regions[0].health()
+	all, _ := s.servingRegions()[0].health()
 	for _, r := range s.regions {
-		if h, _ := r.health(); h != all {
+		if h, _ := r.health(); h != all && (!r.Transit || all != Failed) {
 			return Degraded
 		}
 	}
@@ -116,11 +137,12 @@ func (s *topology) condition() NodeStatus {
 		return Down
 	}
 	is := make(map[NodeStatus]bool)
-	for _, r := range s.regions {
+	for _, r := range s.servingRegions() {
 		is[r.condition()] = true
 	}
 	for _, all := range []NodeStatus{Up, Unknown} {
-		if is[all] && len(is) == 1 {
+		transitDiffers := func(r *region) bool { return r.Transit && r.condition() != all }
+		if is[all] && len(is) == 1 && !slices.ContainsFunc(s.regions, transitDiffers) {
 			return all
 		}
 	}

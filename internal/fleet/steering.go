@@ -84,7 +84,7 @@ func (s *topology) priceOrder() (lines []string) {
 	if s.file.LatencyBudget == 0 {
 		return nil
 	}
-	for _, r := range slices.SortedStableFunc(slices.Values(s.regions), func(a, b *region) int { return cmp.Compare(s.quote(a).price, s.quote(b).price) }) {
+	for _, r := range slices.SortedStableFunc(slices.Values(s.servingRegions()), func(a, b *region) int { return cmp.Compare(s.quote(a).price, s.quote(b).price) }) {
 		q := s.quote(r)
 		lines = append(lines, fmt.Sprintf("%s (%s)", r.ID, cmp.Or(q.reason, fmt.Sprintf("%g %s a GB", q.price, s.file.Currency))))
 	}

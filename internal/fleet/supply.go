@@ -13,7 +13,7 @@ const MaxOrigins = 4
 // then the nearest to it. If there is none, or the fleet has no spare links, it returns home.
 func (s *topology) Origins() (list []selection.Relay) {
 	for _, n := range s.origins {
-		if n.takesPublishers() && !s.file.NoSpareLinks && len(list) < MaxOrigins {
+		if n.takesPublishers() && s.takesAnyPublisher(n) && !s.file.NoSpareLinks && len(list) < MaxOrigins {
 			list = append(list, n.relay())
 		}
 	}
@@ -24,6 +24,11 @@ func (s *topology) Origins() (list []selection.Relay) {
 }
 
 func (n *node) takesPublishers() bool { return n.condition != Down && !n.cordoned && !n.Joined }
+
+// takesAnyPublisher reports whether publishers that have not named its region may be sent to an origin.
+func (s *topology) takesAnyPublisher(n *node) bool {
+	return n == s.home || !n.Joined && !n.region.Transit
+}
 
 // Source returns the origin for a publisher that takes only one: home, or the origin that stands in for it.
 func (s *topology) Source() selection.Relay { return s.source().relay() }
@@ -39,7 +44,7 @@ func (s *topology) source() *node {
 		return s.home
 	}
 	for _, n := range s.origins[1:] {
-		if !n.cordoned && !n.Joined && (n.condition != Down || n.why == CutOff) { // without home it has nothing to pull from
+		if !n.cordoned && s.takesAnyPublisher(n) && (n.condition != Down || n.why == CutOff) { // without home it has nothing to pull from
 			return n
 		}
 	}

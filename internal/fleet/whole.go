@@ -7,13 +7,14 @@ import (
 )
 
 // judge returns the state of the whole fleet for alerts: Down if no region takes viewers, though not all were closed by
-// the operator. With a single region, the alert about that says the same.
+// the operator. If only one region serves viewers, the alert about that says the same.
 func (s *State) judge() (is NodeStatus, reason string) {
-	if len(s.regions) < 2 {
+	regions := s.servingRegions()
+	if len(regions) < 2 {
 		return Unknown, ""
 	}
 	down, unsure := 0, false
-	for _, r := range s.regions {
+	for _, r := range regions {
 		switch h, _ := r.judge(); {
 		case h == Up:
 			return Up, ""

@@ -130,7 +130,7 @@ func (o outcome) cutOff() CutOff {
 	serves := func(id string) bool { return o.ways[id] != nil }
 	c.Relays = append(c.Relays, slices.DeleteFunc(slices.Clone(o.relays), serves)...)
 	for _, r := range o.file.Regions {
-		if !slices.ContainsFunc(edgesOf(o.file, r.ID), serves) {
+		if !r.Transit && !slices.ContainsFunc(edgesOf(o.file, r.ID), serves) {
 			c.Regions = append(c.Regions, r.ID)
 		}
 	}

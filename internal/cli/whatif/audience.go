@@ -94,6 +94,9 @@ func (a audience) move(f *fleet.File, had audience, moves []Move) error {
 	left := make(map[string]float64)
 	for _, m := range moves {
 		for _, region := range []string{m.From, m.To} {
+			if f.IsTransit(region) {
+				return fmt.Errorf("%s is a transit region, which serves no viewers", region)
+			}
 			if region == "" || len(edgesOf(f, region)) == 0 {
 				return fmt.Errorf("the fleet has no region %q", region)
 			}

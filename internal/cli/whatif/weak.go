@@ -47,7 +47,7 @@ func SinglePoints(f *fleet.File) []SinglePoint {
 					p.Edges = append(p.Edges, e.ID)
 				}
 			}
-			if !served {
+			if !served && !r.Transit {
 				p.Regions = append(p.Regions, r.ID)
 			}
 		}
