@@ -151,6 +151,9 @@ func (s *Server) register(api huma.API) {
 	add(s, api, call{method: "POST", path: "/v1/members/check-in", who: memberKey, name: "check-in", summary: "Confirm a membership", refused: refusals{"410": "The relay was removed"}}, s.joins.checkIn)
 	add(s, api, call{method: "GET", path: "/v1/members", who: operatorKey, name: "list-members", summary: "List the relays that have joined"}, s.joins.list)
 	add(s, api, call{method: "DELETE", path: "/v1/members/{id}", who: operatorKey, name: "remove-member", summary: "End the access of a relay that has joined"}, s.joins.remove)
+	add(s, api, call{method: "GET", path: "/v1/prices", who: operatorKey, name: "list-prices", summary: "List the prices of the regions that are not in the fleet file"}, s.joins.listPrices)
+	add(s, api, call{method: "PATCH", path: "/v1/prices/{region}", who: operatorKey, name: "set-prices", summary: "Set prices of a region that is not in the fleet file; absent ones stay the same"}, s.joins.setPrices)
+	add(s, api, call{method: "DELETE", path: "/v1/prices/{region}", who: operatorKey, name: "clear-prices", summary: "Return a region to the general prices"}, s.joins.clearPrices)
 
 	add(s, api, call{method: "GET", path: "/v1/fleet", who: operatorKey, name: "fleet", summary: "Show the state of the fleet, for operators"}, relays.overview)
 	add(s, api, call{method: "GET", path: "/v1/fleet/copies", who: operatorKey, name: "copies", summary: "Show at how many relays each stream has viewers"}, relays.copies.list)

@@ -32,11 +32,7 @@ type joinAPI struct {
 	log       *slog.Logger
 }
 
-type inviteRequest struct {
-	Body struct {
-		Region string `json:"region" maxLength:"200" doc:"id of a region, which is created if the fleet lacks it"`
-	}
-}
+type inviteRequest struct{ Body apitypes.InviteRequest }
 
 type invitation struct{ Body apitypes.Invitation }
 
@@ -47,11 +43,37 @@ func (s joinAPI) invite(ctx context.Context, in *inviteRequest) (*invitation, er
 	if err := fleet.CheckID(in.Body.Region); err != nil {
 		return nil, problem(http.StatusUnprocessableEntity, "region: "+err.Error())
 	}
+	if in.Body.Prices != (apitypes.Prices{}) {
+		if err := s.checkPriceable(in.Body.Region); err != nil {
+			return nil, err
+		}
+	}
+	if err := s.checkTransit(ctx, in.Body); err != nil {
+		return nil, err
+	}
 	v := apitypes.Invitation{
 		Ticket: access.NewTicket(), Region: in.Body.Region, Expires: now().Add(ticketLife), API: s.publicURL,
 		OlderRelays: s.enforcers.State(time.Now()).OldRelays,
 	}
-	return &invitation{v}, s.store.Invite(ctx, now(), access.Hash(v.Ticket), v.Region, v.Expires)
+	if err := s.store.InviteWith(ctx, now(), access.Hash(v.Ticket), in.Body, v.Expires); err != nil {
+		return nil, err
+	}
+	s.docs.RefreshNow(ctx)
+	return &invitation{v}, nil
+}
+
+// checkTransit refuses an invitation that would give a transit region a second relay.
+func (s joinAPI) checkTransit(ctx context.Context, r apitypes.InviteRequest) error {
+	if err := s.docs.Refresh(ctx); err != nil { // a member may have joined at another instance
+		return err
+	}
+	switch f := s.tracker.Fleet(); {
+	case f.IsTransit(r.Region):
+		return problem(http.StatusConflict, r.Region+" is a transit region, which has only one relay: name another region")
+	case r.Transit && f.HasRegion(r.Region):
+		return problem(http.StatusConflict, "a relay for transit needs a region of its own, and "+r.Region+" has relays already")
+	}
+	return nil
 }
 
 type joinRequest struct{ Body apitypes.JoinRequest }
@@ -59,7 +81,7 @@ type joinRequest struct{ Body apitypes.JoinRequest }
 type membership struct{ Body apitypes.Membership }
 
 func memberOf(m store.Member) apitypes.Member {
-	return apitypes.Member{ID: m.ID, Region: m.Region, URL: m.URL, Joined: m.Joined}
+	return apitypes.Member{ID: m.ID, Region: m.Region, URL: m.URL, Joined: m.Joined, Transit: m.Transit}
 }
 
 func membershipOf(m store.Member) *membership {
@@ -143,6 +165,7 @@ func (s joinAPI) list(ctx context.Context, _ *nothing) (*memberList, error) {
 	out := apitypes.MemberList{Members: make([]apitypes.Member, len(all))}
 	for i, m := range all {
 		out.Members[i] = memberOf(m)
+		out.Members[i].Prices = m.Prices
 	}
 	return &memberList{out}, err
 }

@@ -109,6 +109,7 @@ func TestAuditTrail(t *testing.T) {
 	hook := httptest.NewServer(in)
 	defer hook.Close()
 	cfg := withOperators(t, fleetSettings(t))
+	cfg.FleetFile = write(t, "fleet.json", `{"prices_per_gb":{"currency":"EUR"},`+twoRegions[1:])
 	cfg.AlertURLFile, cfg.WebhookNetworks = write(t, "hook", hook.URL), []string{"127.0.0.1"}
 	i := start(t, cfg)
 	eventually(t, "an alert to acknowledge", func() bool {
@@ -157,6 +158,8 @@ func TestAuditTrail(t *testing.T) {
 	do("DELETE", at+"/recordings", carlsKey, "")
 	do("DELETE", "/v1/archives/one", carlsKey, "")
 	i.joinAs(i.applicant("south", "a.example")).want(200)
+	do("PATCH", "/v1/prices/south", carlsKey, `{"viewers":0.01}`)
+	do("DELETE", "/v1/prices/south", carlsKey, "")
 	do("DELETE", "/v1/members/a", carlsKey, "")
 	i.reportService("hls1", anHLSServer)
 	do("DELETE", "/v1/fleet/services/hls1", bertsKey, "")

@@ -9,8 +9,8 @@ import (
 )
 
 // Invite creates a ticket with which one relay can join a region.
-func (a *Client) Invite(ctx context.Context, region string) (v apitypes.Invitation, doc []byte, err error) {
-	doc, err = a.Change(ctx, http.MethodPost, "/v1/members/tickets", Fields{"region": region}, &v)
+func (a *Client) Invite(ctx context.Context, r apitypes.InviteRequest) (v apitypes.Invitation, doc []byte, err error) {
+	doc, err = a.Change(ctx, http.MethodPost, "/v1/members/tickets", r, &v)
 	return v, doc, err
 }
 

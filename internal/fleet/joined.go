@@ -11,10 +11,15 @@ import (
 )
 
 // Joined is a relay that has joined with a ticket, and so need not be in the fleet file.
-type Joined struct{ ID, Region, URL string }
+type Joined struct {
+	ID, Region, URL string
+	Prices          StatedPrices // the prices of its region
+	Transit         bool         // whether it was invited to serve no viewers
+}
 
 // With returns the fleet with more relays, which are in the order in which they joined. The first of a new region is
-// its origin and serves viewers; all others are edges. Where the file has a relay with the same id, the file wins.
+// its origin, and serves viewers unless it is for transit. All others are edges, and a region with an edge is no transit
+// region. The file wins where it has a relay with the same id, and for the prices of its own regions.
 func (f *File) With(joined []Joined) *File {
 	all := *f
 	all.Regions, all.regionOf, all.tariffs = slices.Clone(f.Regions), maps.Clone(f.regionOf), maps.Clone(f.tariffs)
@@ -26,14 +31,20 @@ func (f *File) With(joined []Joined) *File {
 		n := Node{ID: j.ID, URL: j.URL, Cost: DefaultCost, Joined: true}
 		if i := slices.IndexFunc(all.Regions, func(r Region) bool { return r.ID == j.Region }); i >= 0 {
 			all.Regions[i].Edges = append(slices.Clip(all.Regions[i].Edges), n)
+			all.Regions[i].Transit = false
 			continue
 		}
-		all.Regions = append(all.Regions, Region{ID: j.Region, Name: j.Region, Origin: n, OriginServes: true})
+		all.Regions = append(all.Regions, Region{ID: j.Region, Name: j.Region, Origin: n, OriginServes: !j.Transit, Transit: j.Transit})
 		if all.tariffs != nil {
-			all.tariffs[j.Region] = f.usualTariff
+			all.tariffs[j.Region] = j.Prices.over(f.usualTariff)
 		}
 	}
 	return &all
+}
+
+// HasRegion reports whether the fleet has a region with an id.
+func (f *File) HasRegion(id string) bool {
+	return slices.ContainsFunc(f.Regions, func(r Region) bool { return r.ID == id })
 }
 
 // CheckID reports what is wrong with the id of a region or a relay.

@@ -8,9 +8,6 @@ import (
 
 const pricesKey = "prices_per_gb"
 
-// maxPrice keeps sums of money finite, and leaves room for currencies with small units.
-const maxPrice = 1e9
-
 // currencyForm is the alphabetic code of ISO 4217.
 var currencyForm = regexp.MustCompile(`^[A-Za-z]{3}$`)
 
@@ -90,13 +87,13 @@ func (p *parser) byRegion(f fields, of, key string) (all []member) {
 func (p *parser) price(v value, what string) float64 {
 	written, ok := v.number()
 	price, err := written.Float64()
-	if ok && err == nil && price >= 0 && price <= maxPrice { // NaN fails both comparisons
+	if ok && err == nil && price >= 0 && price <= MaxPrice { // NaN fails both comparisons
 		return max(price, 0) // not -0
 	}
 	found := string(v.kind)
 	if v.kind == isString || v.kind == isNumber {
 		found = fmt.Sprintf("%.32q", v.scalar)
 	}
-	p.add(v.at, "%s is %s, not a number from 0 to %d without a currency sign, such as 0.02", what, found, int(maxPrice))
+	p.add(v.at, "%s is %s, not a number from 0 to %d without a currency sign, such as 0.02", what, found, int(MaxPrice))
 	return 0
 }

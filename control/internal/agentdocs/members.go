@@ -28,7 +28,8 @@ func memberKeys(all []store.Member) (map[string]*token.Key, error) {
 func Joined(all []store.Member) (relays []fleet.Joined) {
 	for _, m := range all {
 		if !m.Removed {
-			relays = append(relays, fleet.Joined{ID: m.ID, Region: m.Region, URL: m.URL})
+			prices := fleet.NewStatedPrices(m.Prices.Viewers, m.Prices.WithinRegion, m.Prices.BetweenRegions)
+			relays = append(relays, fleet.Joined{ID: m.ID, Region: m.Region, URL: m.URL, Prices: prices, Transit: m.Transit})
 		}
 	}
 	return relays

@@ -6,6 +6,8 @@ import (
 	"errors"
 	"slices"
 	"time"
+
+	"github.com/moqmesh/moqmesh/internal/controlapi/apitypes"
 )
 
 const (
@@ -25,6 +27,8 @@ type Member struct {
 	Certificate     string // describes a client certificate that it has reported; "" = none
 	Joined          time.Time
 	Removed         bool
+	Transit         bool            // whether it was invited to serve no viewers
+	Prices          apitypes.Prices // the prices of its region
 }
 
 // Members is the part of a store that has members and tickets.
@@ -36,22 +40,38 @@ func (s *Store) Members() Members { return Members{s.database} }
 func members(ctx context.Context, q querier) ([]Member, error) {
 	return list(ctx, q, func(scan func(...any) error) (m Member, err error) {
 		var joined int64
-		err = scan(&m.ID, &m.Region, &m.URL, &m.SecretHash, &m.PublicKey, &m.Certificate, &joined, &m.Removed)
+		err = scan(&m.ID, &m.Region, &m.URL, &m.SecretHash, &m.PublicKey, &m.Certificate, &joined, &m.Removed, &m.Transit,
+			&m.Prices.BetweenRegions, &m.Prices.Viewers, &m.Prices.WithinRegion)
 		m.Joined = fromMs(joined)
 		return m, err
-	}, `SELECT id, region, url, secret_hash, public_key, certificate, joined_ms, removed_ms IS NOT NULL FROM members ORDER BY joined_ms, id`)
+	}, `SELECT id, region, url, secret_hash, public_key, certificate, joined_ms, removed_ms IS NOT NULL, COALESCE(transit, 0) <> 0,
+		between_regions, viewers, within_region FROM members LEFT JOIN region_prices USING (region) ORDER BY joined_ms, id`)
 }
 
 // Invite saves the hash of a ticket.
 func (s Members) Invite(ctx context.Context, now time.Time, ticketHash, region string, expires time.Time) error {
+	return s.InviteWith(ctx, now, ticketHash, apitypes.InviteRequest{Region: region}, expires)
+}
+
+// InviteWith saves the hash of a ticket, and sets the prices of its region that the request states.
+func (s Members) InviteWith(ctx context.Context, now time.Time, ticketHash string, r apitypes.InviteRequest, expires time.Time) error {
 	return s.db.change(ctx, "add ticket", func(tx *sql.Tx) error {
+		if r.Prices != (apitypes.Prices{}) {
+			if err := bump(ctx, tx, scopeRevision, now); err != nil {
+				return err
+			}
+			if err := savePrices(ctx, tx, r.Region, r.Prices); err != nil {
+				return err
+			}
+		}
 		if _, err := tx.ExecContext(ctx, `DELETE FROM join_tickets WHERE expires_ms <= $1`, toMs(now)); err != nil {
 			return err
 		}
 		if err := room(ctx, tx, maxTickets, `SELECT COUNT(*) FROM join_tickets`); err != nil {
 			return err
 		}
-		_, err := tx.ExecContext(ctx, `INSERT INTO join_tickets (secret_hash, region, expires_ms) VALUES ($1, $2, $3)`, ticketHash, region, toMs(expires))
+		_, err := tx.ExecContext(ctx, `INSERT INTO join_tickets (secret_hash, region, expires_ms, transit) VALUES ($1, $2, $3, $4)`,
+			ticketHash, r.Region, toMs(expires), flag(r.Transit))
 		return err
 	})
 }
@@ -71,7 +91,8 @@ func (s Members) Join(ctx context.Context, ticketHash string, m Member, name fun
 			m = all[i]
 			return errUnneeded
 		}
-		err = tx.QueryRowContext(ctx, `DELETE FROM join_tickets WHERE secret_hash = $1 AND expires_ms > $2 RETURNING region`, ticketHash, toMs(m.Joined)).Scan(&m.Region)
+		err = tx.QueryRowContext(ctx, `DELETE FROM join_tickets WHERE secret_hash = $1 AND expires_ms > $2 RETURNING region, COALESCE(transit, 0) <> 0`,
+			ticketHash, toMs(m.Joined)).Scan(&m.Region, &m.Transit)
 		if errors.Is(err, sql.ErrNoRows) {
 			return ErrTicket
 		} else if err != nil {
@@ -87,8 +108,8 @@ func (s Members) Join(ctx context.Context, ticketHash string, m Member, name fun
 		for _, other := range all { // the order decides which member is an origin, whatever the clocks say
 			joined = max(joined, toMs(other.Joined)+1)
 		}
-		_, err = tx.ExecContext(ctx, `INSERT INTO members (secret_hash, id, region, url, public_key, certificate, joined_ms) VALUES ($1, $2, $3, $4, $5, '', $6)`,
-			m.SecretHash, m.ID, m.Region, m.URL, m.PublicKey, joined)
+		_, err = tx.ExecContext(ctx, `INSERT INTO members (secret_hash, id, region, url, public_key, certificate, joined_ms, transit) VALUES ($1, $2, $3, $4, $5, '', $6, $7)`,
+			m.SecretHash, m.ID, m.Region, m.URL, m.PublicKey, joined, flag(m.Transit))
 		return err
 	})
 	if errors.Is(err, errUnneeded) {

@@ -15,7 +15,7 @@ import (
 // Revisions count the changes of what agents are told. They follow the clock, so they increase even when an older
 // backup is restored.
 type Revisions struct {
-	Scope      uint64 // accounts, signing keys, closed token ids, members
+	Scope      uint64 // accounts, signing keys, closed token ids, members and their prices
 	Routes     uint64 // streams
 	Cordons    uint64
 	Recordings uint64 // which of them are public; Scope changes with it

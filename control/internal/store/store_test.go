@@ -14,6 +14,7 @@ import (
 
 	"github.com/google/go-cmp/cmp"
 
+	"github.com/moqmesh/moqmesh/internal/controlapi/apitypes"
 	"github.com/moqmesh/moqmesh/internal/fleet"
 )
 
@@ -99,6 +100,8 @@ func testBackup(t *testing.T, from, to *Store) {
 	ask(t, from, viewer("a1", "a", noon), "")
 	must(t, from.Kick(t.Context(), noon, "", "a1"))
 	ask(t, from, viewer("b1", "b", noon), "")
+	must(t, from.Members().InviteWith(t.Context(), noon, "hub", apitypes.InviteRequest{Region: "hub", Transit: true, Prices: apitypes.Prices{Viewers: new(0.0125)}}, noon.Add(time.Hour)))
+	must(t, joinAs(t, from, "hub", "hub", noon))
 	addMember(t, from, "edge", noon)
 	name, err := from.Identity(t.Context())
 	must(t, err)

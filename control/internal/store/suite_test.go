@@ -33,6 +33,7 @@ var suite = map[string]func(t *testing.T, s *Store){
 	"revisions":               testRevisions,
 	"cordons":                 testCordons,
 	"members":                 testMembers,
+	"region prices":           testRegionPrices,
 	"seats":                   testSeats,
 	"waiting room":            testWaitingRoom,
 	"hidden pages":            testHiddenPages,

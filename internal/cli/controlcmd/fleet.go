@@ -16,6 +16,7 @@ func fleetMain(ctx context.Context, args []string, std cli.Streams) int {
 		{Name: "tokens", Summary: "list who may watch or publish, and on which relay they are", Main: fleetTokensMain},
 		{Name: "invite", Summary: "print the command that adds another machine as a relay", Main: fleetInviteMain},
 		{Name: "remove", Summary: "end the access of a relay that has joined", Main: fleetRemoveMain},
+		{Name: "price", Summary: "show or set what a gigabyte costs in regions that have joined", Main: fleetPriceMain},
 		{Name: "cordon", Summary: "keep new viewers off a relay; current ones stay", Main: fleetCordonMain},
 		{Name: "uncordon", Summary: "allow new viewers on a relay again", Main: fleetUncordonMain},
 		{Name: "kick", Summary: "end the sessions of a token and free its seat", Main: fleetKickMain},

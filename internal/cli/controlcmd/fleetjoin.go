@@ -16,9 +16,11 @@ import (
 )
 
 func fleetInviteMain(ctx context.Context, args []string, std cli.Streams) int {
-	c := newFleetCall("invite", "", "Prints the command with which another machine joins the fleet as a relay. The ticket in\nit works once, for an hour.\n")
+	c := newFleetCall("invite", "", "Prints the command with which another machine joins the fleet as a relay. The ticket in\nit works once, for an hour. Prices are for a region that is not in the fleet file; see\n\"moqmesh fleet price\".\n")
 	region := c.flags.String("region", "", "`ID` of the machine's region, which is created if it is new (default: the home region)")
 	name := c.flags.String("name", "", "public host `NAME` of the machine (default: the host name that it has)")
+	transit := c.flags.Bool("transit", false, "the relay only passes streams on to other regions, and serves no viewers")
+	prices := addPriceFlags(c.flags)
 	return c.run(args, std, 0, func(api *controlapi.Client, _ []string) error {
 		addr, _ := netip.ParseAddr(*name)
 		if *name = strings.ToLower(*name); *name != "" && (!addr.IsValid() || addr.Zone() != "") && !certs.ValidName(*name) {
@@ -31,7 +33,7 @@ func fleetInviteMain(ctx context.Context, args []string, std cli.Streams) int {
 			}
 			*region = fleet.Home
 		}
-		v, doc, err := api.Invite(ctx, *region)
+		v, doc, err := api.Invite(ctx, apitypes.InviteRequest{Region: *region, Prices: *prices, Transit: *transit})
 		if err != nil || c.json {
 			return c.dump(std.Out, doc, err)
 		}

@@ -222,7 +222,8 @@ func (c *whatIf) addJoined(ctx context.Context) error {
 	}
 	var joined []fleet.Joined
 	for _, m := range members {
-		joined = append(joined, fleet.Joined{ID: m.ID, Region: m.Region, URL: m.URL})
+		prices := fleet.NewStatedPrices(m.Prices.Viewers, m.Prices.WithinRegion, m.Prices.BetweenRegions)
+		joined = append(joined, fleet.Joined{ID: m.ID, Region: m.Region, URL: m.URL, Prices: prices, Transit: m.Transit})
 	}
 	c.question.File, c.question.Changed = c.question.File.With(joined), c.question.Changed.With(joined)
 	return nil

@@ -2,6 +2,13 @@ package apitypes
 
 import "time"
 
+// InviteRequest asks for an Invitation.
+type InviteRequest struct {
+	Region  string `json:"region" maxLength:"200" doc:"id of a region, which is created if the fleet lacks it"`
+	Prices  Prices `json:"prices_per_gb,omitzero" required:"false" doc:"prices of a region that is not in the fleet file; they are set at once"`
+	Transit bool   `json:"transit,omitempty" doc:"the relay only passes broadcasts on and serves no viewers; its region has to be new"`
+}
+
 // Invitation lets one relay join a fleet.
 type Invitation struct {
 	Ticket      string    `json:"ticket" doc:"jt_…; it is not stored and cannot be shown again"`
@@ -25,6 +32,9 @@ type Member struct {
 	Region string    `json:"region"`
 	URL    string    `json:"url"`
 	Joined time.Time `json:"joined"`
+
+	Prices  Prices `json:"prices_per_gb,omitzero" required:"false" doc:"the prices that were stated for its region; only for operators"`
+	Transit bool   `json:"transit,omitempty" doc:"it was invited to serve no viewers"`
 }
 
 // MemberList has the members in the order in which they joined.
