@@ -5,6 +5,7 @@ import (
 
 	"github.com/moqmesh/moqmesh/control/heartbeat"
 	"github.com/moqmesh/moqmesh/control/selection"
+	"github.com/moqmesh/moqmesh/internal/controlapi/apitypes"
 )
 
 // Health is the state of a region or of the whole fleet.
@@ -121,6 +122,8 @@ type Overview struct {
 	Affinity bool `json:"affinity,omitempty"`
 	// NearOrigins: publishers that name a region connect there first.
 	NearOrigins bool `json:"near_origins,omitempty"`
+	// CheapestTrees is the state of the plan; absent = the fleet file wants none.
+	CheapestTrees *apitypes.Trees `json:"cheapest_trees,omitempty"`
 
 	Services []Service `json:"services,omitempty"` // by id
 	// Unrecorded are the paths of live streams that should be recorded and are not; at most 100.
@@ -168,13 +171,14 @@ type Link struct {
 	To       string `json:"to"`
 	Cost     uint64 `json:"cost"`
 	Spare    bool   `json:"spare,omitempty"`    // used only if there is no other route
+	Tree     bool   `json:"tree,omitempty"`     // a planned tree uses it, or has just done so
 	Capacity uint64 `json:"capacity,omitempty"` // in bit/s, as the fleet file states it
 	// Up is whether the link has a session, the others are how it is; absent = the agents do not tell.
 	Up    *bool    `json:"up,omitempty"`
 	RTTms float64  `json:"rtt_ms,omitempty"`
 	Mbps  *float64 `json:"mbps,omitempty"` // what the pulling relay receives
 	Loss  *float64 `json:"loss,omitempty"` // share of the packets towards it, 0 to 1
-	// BackMbps is what the dialling origin sends; absent without near origins.
+	// BackMbps is what the dialling origin sends; absent without near origins or cheapest trees.
 	BackMbps float64 `json:"back_mbps,omitempty"`
 	// BackCostPerHour is the part of CostPerHour that BackMbps causes.
 	BackCostPerHour float64 `json:"back_cost_per_hour,omitempty"`

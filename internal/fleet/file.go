@@ -24,6 +24,11 @@ type File struct {
 	LatencyBudget time.Duration
 	// NearOrigins: publishers are sent first to the origin of the region that their stream or token names.
 	NearOrigins bool
+	// CheapestTrees: prices in money choose the routes between origins. A region gets a stream at most TreeBudget later
+	// than over its direct link, unless that is [treeplan.NoBudget].
+	CheapestTrees bool
+	TreeBudget    time.Duration
+	roundTrips    map[[2]string]uint64 // in nanoseconds
 	// NoSpareLinks: relays have no links but those that are in use while all is well.
 	NoSpareLinks bool
 	linkCosts    map[[2]string]uint64
@@ -95,6 +100,16 @@ const (
 // for a region and itself.
 func (f *File) LinkCost(a, b string) uint64 {
 	return f.linkCosts[pair(a, b)]
+}
+
+// OriginOf returns the id of a region's origin; "" = the file has no such region.
+func (f *File) OriginOf(region string) string {
+	for _, r := range f.Regions {
+		if r.ID == region {
+			return r.Origin.ID
+		}
+	}
+	return ""
 }
 
 // names reports whether link_costs has a pair of regions.

@@ -35,7 +35,7 @@ func linksOf(b heartbeat.Beat) map[linkKey]heartbeat.PeerLink {
 // link describes the link over which a node pulls from a peer, as both report it. What a lost relay said last is out of
 // date.
 func (s *topology) link(n *node, p Peer) Link {
-	l := Link{From: n.ID, To: p.ID, Cost: p.Cost, Spare: p.Spare, Capacity: p.Capacity}
+	l := Link{From: n.ID, To: p.ID, Cost: p.Cost, Spare: p.Spare, Tree: p.Tree, Capacity: p.Capacity}
 	if pulls, ok := n.reports(p.URL, false); ok {
 		l.Up, l.RTTms, l.Mbps, l.Loss = &pulls.Up, pulls.RTTms, pulls.Mbps, pulls.Loss
 		l.BackMbps = n.sendsBack(s.file, pulls)
@@ -49,10 +49,10 @@ func (s *topology) link(n *node, p Peer) Link {
 	return l
 }
 
-// sendsBack returns the Mbit/s that a near origin sends over a link that it dials. Other relays send little but
-// acknowledgements that way.
+// sendsBack returns the Mbit/s that an origin sends over a link that it dials. Unless links are [File.TwoWay], relays
+// send little but acknowledgements that way.
 func (n *node) sendsBack(f *File, l heartbeat.PeerLink) float64 {
-	if !f.NearOrigins || n.role != Origin {
+	if !f.TwoWay() || n.role != Origin {
 		return 0
 	}
 	return min(l.BackMbps, n.beat.SendMbps)

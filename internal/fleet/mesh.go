@@ -26,6 +26,7 @@ const maxEdgeSpares = 16
 // An edge has a spare link to another origin. An origin has a link to each origin with which link_costs pairs
 // it, and spare links to the deputies, the origins nearest to home. A link between origins carries both directions, and
 // is dialled by the one farther from home. A cordoned origin keeps only its links with home and those of Peers.
+// A plan adds the links that its trees need.
 func (s *topology) Mesh(url string) ([]Peer, bool) {
 	n := s.at(url)
 	if n == nil {
@@ -39,21 +40,40 @@ func (s *topology) others(n *node) []Peer {
 	if n.role == Edge {
 		return s.spareOfEdge(n)
 	}
-	if n == s.home || n.cordoned {
-		return nil
-	}
 	var list []Peer
-	rank := 0
-	for _, to := range s.origins[1:slices.Index(s.origins, n)] {
-		if to.cordoned {
-			continue
+	for _, to := range s.origins[:n.rank] {
+		if to != s.home && s.dialsAnyway(n, to) {
+			list = append(list, s.peer(n, to, !s.paired(n, to)))
 		}
-		if named := s.file.names(n.region.ID, to.region.ID); named || rank < deputies && !s.file.NoSpareLinks {
-			list = append(list, s.peer(n, to, !named))
-		}
-		rank++
 	}
-	return list
+	return append(list, s.treeLinks(n)...)
+}
+
+// dialsAnyway reports whether one origin dials another, whether or not a tree needs that.
+func (s *topology) dialsAnyway(n, to *node) bool {
+	switch {
+	case to.rank >= n.rank:
+		return false
+	case to == s.home:
+		return true
+	case n.cordoned || to.cordoned:
+		return false
+	}
+	return s.paired(n, to) || !s.file.NoSpareLinks && s.isDeputy(to)
+}
+
+// isDeputy reports whether an origin is among the nearest to home that are not cordoned.
+func (s *topology) isDeputy(n *node) bool {
+	nearer := 0
+	for _, other := range s.origins[1:n.rank] {
+		if !other.cordoned {
+			nearer++
+		}
+		if nearer == deputies {
+			return false
+		}
+	}
+	return true
 }
 
 // spareOfEdge returns the first origin that an edge does not pull from. Home comes first, since any other may pull
@@ -83,6 +103,9 @@ func (s *topology) peer(n, to *node, spare bool) Peer {
 		between += s.spareCost
 	}
 	p := Peer{ID: to.ID, URL: to.URL, Cost: to.Cost + between, Egress: n.Cost + between, Spare: spare, Upstream: n.role == Edge}
+	if s.inTree(n, to) {
+		p.Spare, p.Tree = false, true
+	}
 	if to.price.on {
 		p.Cost += SilentCost
 	}
@@ -111,6 +134,9 @@ func (s *topology) rankOrigins() {
 		return s.file.LinkCost(n.region.ID, s.file.Home)
 	}
 	slices.SortStableFunc(s.origins[1:], func(a, b *node) int { return cmp.Compare(price(a), price(b)) })
+	for rank, n := range s.origins {
+		n.rank = rank
+	}
 	s.spareCost = max(SpareCost, s.file.dearestRoute()+1)
 }
 

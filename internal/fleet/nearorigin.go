@@ -83,14 +83,17 @@ type InboundLink struct {
 	Capacity uint64 // from that one, in bit/s
 }
 
-// Inbound returns the capacities of the links that other origins dial to the relay at a URL. Near origins send over
-// these. One is missing until its heartbeat has told its hop id.
+// Inbound returns the capacities of the links that other origins dial to the relay at a URL. They send over these
+// with near origins or planned trees. One is missing until its heartbeat has told its hop id.
 func (s *topology) Inbound(url string) (list []InboundLink) {
 	n := s.at(url)
-	if n == nil || n.role != Origin || !s.file.NearOrigins {
+	if n == nil || n.role != Origin || !s.file.TwoWay() {
 		return nil
 	}
-	for _, from := range s.origins[slices.Index(s.origins, n)+1:] {
+	for _, from := range s.origins {
+		if from.rank <= n.rank && !s.inTree(from, n) {
+			continue
+		}
 		capacity := s.file.capacities[pair(n.region.ID, from.region.ID)]
 		if id, err := strconv.ParseUint(from.beat.RelayID, 10, 64); err == nil && capacity > 0 && len(list) < peers.MaxPeers {
 			list = append(list, InboundLink{HopID: id, Capacity: capacity})

@@ -17,6 +17,7 @@ type node struct {
 	Node
 	region *region
 	role   Role
+	rank   int // of an origin: its index in topology.origins
 
 	beat       heartbeat.Beat                 // newest heartbeat
 	links      map[linkKey]heartbeat.PeerLink // in it

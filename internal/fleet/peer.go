@@ -15,6 +15,7 @@ type Peer struct {
 	// The rest is only for relays that ask for it.
 	Egress   uint64 // cost at which it pulls from the relay that dials
 	Spare    bool   // the link is used only if there is no other route
+	Tree     bool   // a planned tree uses the link, or has just done so
 	Upstream bool   // the relay that dials passes on to it nothing that came from other relays
 	Capacity uint64 // towards the relay that dials, in bit/s; 0 = not stated
 }

@@ -15,7 +15,11 @@ func (f *File) RegionOf(node string) string { return f.regionOf[node] }
 // LinkPrice returns the price, in [File.Currency], of a gigabyte that one node sends to another. It is 0 if the file
 // does not say, or lacks one of the nodes. Note that in a [Link] the sender is To.
 func (f *File) LinkPrice(sender, receiver string) float64 {
-	from, to := f.RegionOf(sender), f.RegionOf(receiver)
+	return f.RegionPrice(f.RegionOf(sender), f.RegionOf(receiver))
+}
+
+// RegionPrice is LinkPrice for the ids of regions.
+func (f *File) RegionPrice(from, to string) float64 {
 	t := f.tariffs[from]
 	price, named := t.to[to]
 	switch {

@@ -8,6 +8,7 @@ import (
 	"github.com/moqmesh/moqmesh/cluster/peers"
 	"github.com/moqmesh/moqmesh/control/heartbeat"
 	"github.com/moqmesh/moqmesh/control/selection"
+	"github.com/moqmesh/moqmesh/internal/treeplan"
 )
 
 // StartGrace is how long a node may take to send its first heartbeat, and a relay to answer its newly started agent,
@@ -53,6 +54,9 @@ type topology struct {
 	origins   []*node             // home, then the nearest to it
 	regions   []*region           // in the file's order
 	spareCost uint64              // what is added to the price of a spare link
+
+	lastPlan   *treeplan.Plan            // see plan
+	roundTrips map[[2]string]measurement // by pair of origins
 }
 
 // offers is the part that chooses edges for viewers.
@@ -81,6 +85,7 @@ type region struct {
 // NewState returns the state of a fleet of which nothing is known yet.
 func NewState(now time.Time, f *File) *State {
 	s := &State{numbers: make(numbers)}
+	s.roundTrips = make(map[[2]string]measurement)
 	s.offers = offers{&s.topology, selection.NewMeasurements(f.Metros)}
 	s.publishers = publishers{topology: &s.topology, scopes: make(map[string]int), absent: make(map[string]*absence)}
 	s.take(now, f)
@@ -193,6 +198,7 @@ func (s *State) take(now time.Time, f *File) {
 		}
 	}
 	s.rankOrigins()
+	s.forgetRoundTrips()
 	for _, r := range s.regions {
 		r.origins = s.origins
 		r.noteTraffic(f)
@@ -220,6 +226,7 @@ func (s *State) Beat(now time.Time, b heartbeat.Beat) ([]Alert, error) {
 		n.misnamed = s.misnamed(now, n)
 		n.fitness = s.fit(now, n)
 		n.region.noteTraffic(s.file)
+		s.takeProbes(now, n, b)
 		if b.RelayOK {
 			s.publish(now, n, b.Publishers)
 		}

@@ -18,6 +18,7 @@ type Bill struct {
 	TooLight int
 	// Overloaded lists the links on which the plan exceeds a capacity, each as its sender and receiver.
 	Overloaded [][2]string
+	Avoided    [][2]string // links that count as down
 }
 
 // Bill returns that of the plan which Next has just returned.
@@ -47,6 +48,13 @@ func (p *Planner) Bill(plan *Plan, streams []Stream) (b Bill) {
 	for _, a := range used.limited {
 		if used.exceeds(a, 0, 1) {
 			b.Overloaded = append(b.Overloaded, [2]string{plan.Regions[a.from], plan.Regions[a.to]})
+		}
+	}
+	for from, row := range n.Links {
+		for to, l := range row {
+			if l.Down && from < to {
+				b.Avoided = append(b.Avoided, [2]string{plan.Regions[from], plan.Regions[to]})
+			}
 		}
 	}
 	return b

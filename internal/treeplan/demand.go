@@ -50,3 +50,15 @@ func (d demand) price(n Network, t Tree) (sum float64) {
 	}
 	return sum
 }
+
+// audienceOf returns the indexes of the regions that need a copy of a stream, in order.
+func audienceOf(s Stream, index map[string]int) []int {
+	audience := make([]int, 0, len(s.Audience))
+	for _, id := range s.Audience {
+		if at, ok := index[id]; ok && id != s.Source {
+			audience = append(audience, at)
+		}
+	}
+	slices.Sort(audience)
+	return slices.Compact(audience)
+}

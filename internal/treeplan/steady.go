@@ -55,12 +55,12 @@ func (s *steadier) steady(now time.Time, n Network, inForce *Plan) Network {
 	return n
 }
 
-// steadyRegions makes leaves of the regions that have just returned.
+// steadyRegions keeps regions as leaves for a while after they were missing or leaves.
 func (s *steadier) steadyRegions(now time.Time, n Network) {
 	regions := make(map[string]*outage, len(n.Regions))
 	for i, r := range n.Regions {
 		regions[r.ID] = cmp.Or(s.regions[r.ID], new(outage))
-		if regions[r.ID].avoided(now, false, 0) {
+		if regions[r.ID].avoided(now, r.Leaf, 0) {
 			n.Regions[i].Leaf = true
 		}
 	}
