@@ -157,6 +157,7 @@ func (s *Server) register(api huma.API) {
 
 	add(s, api, call{method: "GET", path: "/v1/fleet", who: operatorKey, name: "fleet", summary: "Show the state of the fleet, for operators"}, relays.overview)
 	add(s, api, call{method: "GET", path: "/v1/fleet/copies", who: operatorKey, name: "copies", summary: "Show at how many relays each stream has viewers"}, relays.copies.list)
+	add(s, api, call{method: "GET", path: "/v1/fleet/tree", who: operatorKey, name: "tree", summary: "Show the planned tree of a stream, with its cost and delays"}, relays.tree)
 	add(s, api, call{method: "GET", path: "/v1/costs", who: operatorKey, name: "costs", summary: "Show what the traffic of regions and links has cost, and each account's share"}, s.costs.costs)
 	add(s, api, call{method: "GET", path: "/v1/playback", who: operatorKey, name: "playback", summary: "Show what players report in each region: time to the first frame, and stalls"}, s.players.playbackFigures)
 	add(s, api, call{method: "POST", path: "/v1/fleet/{node}/cordon", who: operatorKey, role: Operate, name: "cordon", summary: "Close a relay to new viewers, or reopen it"}, relays.cordon)

@@ -8,11 +8,16 @@ import (
 
 	"github.com/moqmesh/moqmesh/cluster/peers"
 	"github.com/moqmesh/moqmesh/control/internal/access"
+	"github.com/moqmesh/moqmesh/control/internal/planning"
 	"github.com/moqmesh/moqmesh/internal/fleet"
+	"github.com/moqmesh/moqmesh/internal/treelist"
 )
 
 // meshType is the media type of a [meshDocument].
 const meshType = "application/vnd.moqmesh.peers+json"
+
+// treesRefreshS is how often origins ask for their peers while trees are planned. It bounds how long they disagree about a plan.
+const treesRefreshS = 5
 
 type connectRequest struct {
 	Node        string `query:"node" required:"true" maxLength:"2048" doc:"URL of the calling relay, as in the fleet file"`
@@ -36,6 +41,8 @@ type meshDocument struct {
 	Peers     []meshPeer      `json:"peers" nullable:"false"`
 	Protected []string        `json:"protected,omitempty" doc:"paths of the broadcasts to pull over two routes"`
 	Inbound   []peers.Inbound `json:"inbound,omitempty" doc:"relays that dial the caller, by hop id, with the capacity in bit/s of what it pulls from them"`
+	Trees     *treelist.List  `json:"trees,omitempty" doc:"the place of the caller in the planned trees"`
+	RefreshS  int             `json:"refresh_s,omitempty" doc:"seconds after which to ask again; absent = 30"`
 }
 
 type meshPeer struct {
@@ -48,14 +55,19 @@ type meshPeer struct {
 
 func (s agentAPI) connect(_ context.Context, in *connectRequest) (*peerList, error) {
 	mesh := in.Version == peers.Version
+	trees := s.planning.PartOf(in.Node) // before the links, so that those include every parent
 	list, ok := s.tracker.Peers(in.Node, mesh)
 	if !ok {
 		return nil, problem(http.StatusNotFound, fleet.NoSuchRelay)
 	}
 	out := &peerList{Status: http.StatusOK, CacheControl: "no-cache", ContentType: "application/json", Vary: peers.VersionHeader}
+	if trees.Unknown && in.IfNoneMatch != "" { // the list that it has may contain the last plan
+		out.Status, out.ETag = http.StatusNotModified, in.IfNoneMatch
+		return out, nil
+	}
 	var doc any = urlsOf(list)
 	if mesh {
-		doc, out.ContentType = s.meshOf(in.Node, list), meshType
+		doc, out.ContentType = s.meshOf(in.Node, list, trees), meshType
 	}
 	body, err := json.Marshal(doc)
 	if err != nil {
@@ -78,8 +90,11 @@ func urlsOf(list []fleet.Peer) []string {
 	return urls
 }
 
-func (s agentAPI) meshOf(url string, list []fleet.Peer) meshDocument {
-	doc := meshDocument{Version: 2, Peers: make([]meshPeer, len(list))}
+func (s agentAPI) meshOf(url string, list []fleet.Peer, trees planning.Part) meshDocument {
+	doc := meshDocument{Version: 2, Peers: make([]meshPeer, len(list)), Trees: trees.Trees}
+	if trees.Follows {
+		doc.RefreshS = treesRefreshS
+	}
 	for i, p := range list {
 		doc.Peers[i] = meshPeer{URL: p.URL, Cost: p.Cost, Egress: p.Egress, Upstream: p.Upstream, Capacity: p.Capacity}
 	}

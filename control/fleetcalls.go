@@ -9,6 +9,7 @@ import (
 	"github.com/moqmesh/moqmesh/control/internal/access"
 	"github.com/moqmesh/moqmesh/control/internal/agentdocs"
 	"github.com/moqmesh/moqmesh/control/internal/alerting"
+	"github.com/moqmesh/moqmesh/control/internal/planning"
 	"github.com/moqmesh/moqmesh/control/internal/store"
 	"github.com/moqmesh/moqmesh/control/internal/tracker"
 	"github.com/moqmesh/moqmesh/internal/fleet"
@@ -25,6 +26,7 @@ type fleetAPI struct {
 	boundaries boundaryWatcher
 	services   *serviceAPI
 	copies     *copyCounter
+	planning   *planning.Service
 }
 
 type fleetDocument struct{ Body fleet.Overview }
@@ -43,6 +45,7 @@ func (s fleetAPI) fleetOverview(now time.Time) (fleet.Overview, bool) {
 	v.KeysRefused, v.Webhook, v.Ongoing = s.operators.Refused(), s.alerts.Status(), s.alerts.Active()
 	v.Access = s.boundaries.advice(now)
 	v.AddServices(s.tracker.Fleet(), s.services.rows(now))
+	v.CheapestTrees = s.planning.Status()
 	v.Unrecorded = s.services.unrecordedStreams()
 	return v, ok
 }

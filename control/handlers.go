@@ -9,6 +9,7 @@ import (
 	"github.com/moqmesh/moqmesh/control/internal/ledger"
 	"github.com/moqmesh/moqmesh/control/internal/limits"
 	"github.com/moqmesh/moqmesh/control/internal/onair"
+	"github.com/moqmesh/moqmesh/control/internal/planning"
 	"github.com/moqmesh/moqmesh/control/internal/playback"
 	"github.com/moqmesh/moqmesh/control/internal/services"
 	"github.com/moqmesh/moqmesh/control/internal/webhook"
@@ -42,6 +43,7 @@ type handlers struct {
 	boundaries    boundaryWatcher
 	streamWatcher *streamWatcher
 	rewinders     *rewinderWatcher
+	planning      *planning.Service
 }
 
 // wire gives each of the handlers its dependencies. Literals without keys do not compile if one is missing.
@@ -65,9 +67,10 @@ func (s *Server) wire(proxies forwarded.Proxies, guard webhook.Guard) {
 		refused:   &throttle.Lines{Every: time.Minute, Keys: 100},
 	}
 	s.boundaries = boundaryWatcher{s.store, s.docs, enforcers, s.log, s.warn}
+	s.planning = planning.New(planning.Config{Store: s.store, Watch: s.watch, Tracker: s.tracker, Log: s.log, Warn: s.warn})
 	s.streamWatcher = &streamWatcher{
 		store: s.store, docs: s.docs, tracker: s.tracker, watch: s.watch, agents: agents, rates: rates,
-		services: registry, enforcers: enforcers, warn: s.warn,
+		services: registry, enforcers: enforcers, planning: s.planning, warn: s.warn,
 	}
 	s.rewinders = &rewinderWatcher{store: s.store, docs: s.docs, tracker: s.tracker, warn: s.warn}
 
@@ -82,10 +85,10 @@ func (s *Server) wire(proxies forwarded.Proxies, guard webhook.Guard) {
 	}
 	s.players = playbackAPI{s.tracker, reports}
 	s.agents = agentAPI{
-		s.docs, s.tracker, &s.pins, enforcers, new(agentdocs.Handouts), agents, reports, s.raise, s.warn,
+		s.docs, s.tracker, &s.pins, enforcers, new(agentdocs.Handouts), agents, reports, s.planning, s.raise, s.warn,
 	}
 	s.services = &serviceAPI{store: s.store, docs: s.docs, tracker: s.tracker, registry: registry, limits: s.limits, raise: s.raise, warn: s.warn}
-	s.relays = fleetAPI{s.store, s.docs, s.tracker, s.alerts, &s.operators, s.boundaries, s.services, &copyCounter{tracker: s.tracker}}
+	s.relays = fleetAPI{s.store, s.docs, s.tracker, s.alerts, &s.operators, s.boundaries, s.services, &copyCounter{tracker: s.tracker}, s.planning}
 	s.costs = costAPI{s.store, s.tracker}
 	s.usage = &usageAPI{
 		store: s.store, docs: s.docs, tracker: s.tracker, rates: rates, services: registry,

@@ -9,6 +9,7 @@ import (
 	"github.com/moqmesh/moqmesh/control/heartbeat"
 	"github.com/moqmesh/moqmesh/control/internal/agentdocs"
 	"github.com/moqmesh/moqmesh/control/internal/onair"
+	"github.com/moqmesh/moqmesh/control/internal/planning"
 	"github.com/moqmesh/moqmesh/control/internal/playback"
 	"github.com/moqmesh/moqmesh/control/internal/tracker"
 	"github.com/moqmesh/moqmesh/internal/fleet"
@@ -23,6 +24,7 @@ type agentAPI struct {
 	handouts  *agentdocs.Handouts
 	agents    *onair.Agents
 	playback  *playback.Reports
+	planning  *planning.Service
 	raise     func([]fleet.Alert)
 	warn      warnFunc
 }

@@ -102,6 +102,7 @@ func New(ctx context.Context, cfg conf.Control, log *slog.Logger) (*Server, erro
 	}
 	s.wire(proxies, webhook.Guard{Allowed: webhookNetworks})
 	s.services.round(ctx) // so that the first answers have addresses
+	s.loadPlan(ctx)
 	s.metrics.watch(s.tracker, s.docs)
 	s.metrics.members(s.services)
 	s.metrics.exposure(s.boundaries.exposed)
@@ -176,7 +177,7 @@ func (s *Server) Run(ctx context.Context) error {
 		background = append(background, s.geo.Run)
 	}
 	if s.tracker.File() != nil {
-		background = append(background, s.tracker.File().Run, s.checkpoint.SaveMeasurements, s.checkpoint.SaveMemory)
+		background = append(background, s.tracker.File().Run, s.checkpoint.SaveMeasurements, s.checkpoint.SaveMemory, s.planning.Run)
 	}
 	for _, run := range background {
 		g.Go(func() error { return ended(ctx, run(ctx)) })

@@ -8,6 +8,7 @@ import (
 
 	"github.com/moqmesh/moqmesh/control/internal/agentdocs"
 	"github.com/moqmesh/moqmesh/control/internal/onair"
+	"github.com/moqmesh/moqmesh/control/internal/planning"
 	"github.com/moqmesh/moqmesh/control/internal/services"
 	"github.com/moqmesh/moqmesh/control/internal/store"
 	"github.com/moqmesh/moqmesh/control/internal/tracker"
@@ -35,6 +36,7 @@ type streamWatcher struct {
 	rates     *onair.Rates
 	services  *services.Registry
 	enforcers *agentdocs.Enforcers
+	planning  *planning.Service
 	warn      warnFunc
 
 	board *onair.Board // nil = it has to be read from the store
@@ -85,9 +87,16 @@ func (s *streamWatcher) round(ctx context.Context, now time.Time) error {
 	if err := s.watch.TakeRates(ctx, rates); err != nil {
 		return err
 	}
-	sights, bitrates, err := s.look(ctx, now, view, rates)
+	var places streamPlaces
+	if s.planning.Enabled() && !view.Partial && !view.Deaf && !s.tracker.WasFrozen(now) {
+		places = make(streamPlaces)
+	}
+	sights, bitrates, err := s.look(ctx, now, view, rates, places)
 	if err != nil {
 		return err
+	}
+	if places != nil {
+		s.offerPlaces(places, rates, bitrates)
 	}
 	if err := s.load(ctx, sights); err != nil {
 		return err
@@ -113,8 +122,9 @@ var eventTypes = map[onair.Change]string{
 	onair.RecordingMissing: apitypes.RecordingMissing, onair.RecordingResumed: apitypes.RecordingResumed,
 }
 
-// look returns what relays report, and the bitrates, by stream. rates has them by token.
-func (s *streamWatcher) look(ctx context.Context, now time.Time, view onair.View, rates map[string]int64) (map[string]*onair.Sight, map[string]int64, error) {
+// look returns what relays report, and the bitrates, by stream. rates has them by token. It adds the
+// viewers to places, unless that is nil.
+func (s *streamWatcher) look(ctx context.Context, now time.Time, view onair.View, rates map[string]int64, places streamPlaces) (map[string]*onair.Sight, map[string]int64, error) {
 	if err := s.readUnmarked(ctx, now); err != nil {
 		return nil, nil, err
 	}
@@ -135,6 +145,7 @@ func (s *streamWatcher) look(ctx context.Context, now time.Time, view onair.View
 			publishing = append(publishing, id)
 		} else if stream := store.StreamOfToken(id); stream != "" {
 			of(stream).Viewers++
+			places.addViewer(stream, nodes)
 		}
 	})
 	if err := s.readPublishers(ctx, publishing); err != nil {

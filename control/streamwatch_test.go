@@ -53,7 +53,7 @@ func BenchmarkStreamWatch(b *testing.B) {
 						i.watcher.agents.Heard(at, fmt.Sprint(node), true)
 					}
 					for _, id := range publishers {
-						i.watcher.rates.Add(at, id, id, 4000*n, 1000*n*n)
+						i.watcher.rates.Add(at, id, id, "", 4000*n, 1000*n*n)
 					}
 					must(i.watcher.round(ctx, at))
 				}

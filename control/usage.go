@@ -109,7 +109,7 @@ func (s *usageAPI) addRunning(ctx context.Context, in *rawBody) (*usageTaken, er
 		case sessionlog.Link:
 			v.Node, v.Peer = node, cutText(at.nodeAt(r.Peer))
 		case sessionlog.Publisher:
-			s.rates.Add(now, cutText(r.ID), cutText(r.TokenID), v.Last().Millis, v.Last().Received)
+			s.rates.Add(now, cutText(r.ID), cutText(r.TokenID), node, v.Last().Millis, v.Last().Received)
 		}
 		sessions[i] = v
 	}

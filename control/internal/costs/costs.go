@@ -49,7 +49,7 @@ func Items(file *fleet.File, usage []ledger.Row, links []ledger.LinkDay, split S
 	}
 	sendsBack := make(map[string]bool) // media, over links that it dials
 	for _, r := range file.Regions {
-		sendsBack[r.Origin.ID] = file.NearOrigins
+		sendsBack[r.Origin.ID] = file.TwoWay()
 	}
 	for _, l := range links {
 		key := itemKey{day: l.Day, from: l.Node, to: l.Peer}

@@ -128,13 +128,19 @@ func TestAgents(t *testing.T) {
 
 func TestRates(t *testing.T) {
 	var r Rates
-	r.Add(noon, "s1", "t", 4000, 100_000)
-	r.Add(noon, "s1", "t", 8000, 600_000)
-	r.Add(noon, "s1", "t", 4000, 100_000) // late
-	r.Add(noon, "s2", "t", 8000, 1000)    // at a relay that does not pull
-	r.Add(noon, "s3", "new", 0, 1000)
+	r.Add(noon, "s1", "t", "at s1", 4000, 100_000)
+	r.Add(noon, "s1", "t", "at s1", 8000, 600_000)
+	r.Add(noon, "s1", "t", "at s1", 4000, 100_000) // late
+	r.Add(noon, "s2", "t", "at s2", 8000, 1000)    // at a relay that does not pull
+	r.Add(noon, "s3", "new", "at s3", 0, 1000)
 	if got := r.ByToken(noon); len(got) != 1 || got["t"] != 1_000_000 {
 		t.Errorf("bitrates %v", got)
+	}
+	if got := r.Senders(r.ByToken(noon)); len(got) != 1 || got["t"] != "at s1" {
+		t.Errorf("senders %v, want at s1", got)
+	}
+	if got := r.Senders(map[string]int64{"t": 2_000_000}); len(got) != 0 {
+		t.Errorf("senders %v, although another instance has measured more", got)
 	}
 	if got := r.ByToken(noon.Add(RateAge + time.Second)); len(got) != 0 {
 		t.Errorf("old bitrates %v", got)

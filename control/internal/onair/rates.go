@@ -21,14 +21,14 @@ type Rates struct {
 }
 
 type rate struct {
-	token         string
+	token, node   string
 	millis, bytes int64 // totals of the session
 	bitrate       int64
 	at            time.Time
 }
 
 // Add takes the totals of a publisher's session since its start. Its first report gives the mean since then.
-func (r *Rates) Add(now time.Time, session, token string, millis, bytes int64) {
+func (r *Rates) Add(now time.Time, session, token, node string, millis, bytes int64) {
 	r.mu.Lock()
 	defer r.mu.Unlock()
 	last, known := r.sessions[session]
@@ -38,7 +38,7 @@ func (r *Rates) Add(now time.Time, session, token string, millis, bytes int64) {
 	if r.sessions == nil {
 		r.sessions = make(map[string]rate)
 	}
-	r.sessions[session] = rate{token, millis, bytes, (bytes - last.bytes) * 8 / (millis - last.millis) * 1000, now}
+	r.sessions[session] = rate{token, node, millis, bytes, (bytes - last.bytes) * 8 / (millis - last.millis) * 1000, now}
 }
 
 // ByToken returns the bitrates in whole kbit/s, as bits per second. An encoder that sends to several relays has the
@@ -52,6 +52,20 @@ func (r *Rates) ByToken(now time.Time) map[string]int64 {
 			delete(r.sessions, id)
 		} else {
 			all[s.token] = max(all[s.token], s.bitrate)
+		}
+	}
+	return all
+}
+
+// Senders returns the node at which each token's publisher sends its bitrate, as far as this instance has measured that.
+// byToken is the result of ByToken, with what other instances have measured.
+func (r *Rates) Senders(byToken map[string]int64) map[string]string {
+	r.mu.Lock()
+	defer r.mu.Unlock()
+	all := make(map[string]string, len(byToken))
+	for _, s := range r.sessions {
+		if s.bitrate > 0 && s.bitrate == byToken[s.token] {
+			all[s.token] = max(all[s.token], s.node) // the same one every time, if it sends to several
 		}
 	}
 	return all

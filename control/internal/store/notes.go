@@ -16,10 +16,12 @@ func (s journalTables) Note(ctx context.Context, name string) (value string, err
 	return value, explain("read note "+name, err)
 }
 
+const setNote = `INSERT INTO notes (name, value, at_ms) VALUES ($1, $2, $3)
+	ON CONFLICT (name) DO UPDATE SET value = excluded.value, at_ms = excluded.at_ms`
+
 // SetNote saves a note and replaces an earlier one.
 func (s journalTables) SetNote(ctx context.Context, now time.Time, name, value string) error {
-	_, err := s.write.ExecContext(ctx, `INSERT INTO notes (name, value, at_ms) VALUES ($1, $2, $3)
-		ON CONFLICT (name) DO UPDATE SET value = excluded.value, at_ms = excluded.at_ms`, name, value, toMs(now))
+	_, err := s.write.ExecContext(ctx, setNote, name, value, toMs(now))
 	return explain("write note "+name, err)
 }
 

@@ -51,6 +51,7 @@ func (t *Tracker) Beat(now time.Time, beat heartbeat.Beat, issued uint64) (out O
 			out.Upstream = peers[0].URL
 		}
 		out.Reply.Warning = t.fleet.Warning(now, beat.Node)
+		out.Reply.Probe = t.fleet.Probes(now, beat.Node)
 		out.Reply.NextS = t.file.Get().Heartbeat.Seconds()
 	}
 	t.noteRelayLocked(now, beat.Node, beat.Shortages)

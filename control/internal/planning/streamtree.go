@@ -1,0 +1,64 @@
+package planning
+
+import (
+	"slices"
+	"time"
+
+	"github.com/moqmesh/moqmesh/control/internal/store"
+	"github.com/moqmesh/moqmesh/internal/controlapi/apitypes"
+	"github.com/moqmesh/moqmesh/internal/controlapi/tokenid"
+	"github.com/moqmesh/moqmesh/internal/treeplan"
+)
+
+// TreeOf returns the tree of a stream for its present viewers. It visits every session, and needs a fleet file.
+func (s *Service) TreeOf(now time.Time, r store.Route) apitypes.StreamTree {
+	var plan *treeplan.Plan
+	if h := s.handout.Load(); h != nil && s.Enabled() {
+		plan = h.plan
+	}
+	survey := s.cfg.Tracker.Survey(now)
+	sighting := s.sight(r)
+	if plan != nil { // only the instance that plans knows where the publisher sends
+		sighting.Sender = survey.File.OriginOf(plan.Streams[r.Scope+"/"+r.Namespace].Source)
+	}
+	stream, skipped := sighting.stream(survey)
+	f := survey.File
+	v := apitypes.StreamTree{Stream: r.Stream, Source: stream.Source, Skipped: skipped, Currency: f.Currency, Links: []apitypes.TreeLink{}}
+	if skipped != "" {
+		return v
+	}
+	if !plan.Has(stream.Source) {
+		v.Skipped = "there is no plan for the region in which it is published"
+		return v
+	}
+	_, v.Own = plan.Tree(stream.Path, stream.Source)
+	for _, hop := range plan.Hops(stream) {
+		l := apitypes.TreeLink{From: hop.From, To: hop.To, PerGB: f.RegionPrice(hop.From, hop.To), Waypoint: !slices.Contains(stream.Audience, hop.To)}
+		if hop.Measured {
+			l.DelayMs, l.LateMs = milliseconds(hop.Delay), milliseconds(hop.Late)
+		}
+		v.Links, v.PerGB = append(v.Links, l), round(v.PerGB+l.PerGB)
+	}
+	for _, hop := range plan.HopsFromHome(stream, f.Home) {
+		v.FromHome = round(v.FromHome + f.RegionPrice(hop.From, hop.To))
+	}
+	return v
+}
+
+func (s *Service) sight(r store.Route) *Sighting {
+	sighting := &Sighting{Route: r}
+	s.cfg.Tracker.EachSession(func(id string, nodes []string) {
+		switch {
+		case store.StreamOfToken(id) != r.Stream:
+		case tokenid.IsPublisher(id):
+			sighting.Publishers = append(sighting.Publishers, nodes...)
+		default:
+			sighting.AddViewer(nodes)
+		}
+	})
+	return sighting
+}
+
+func milliseconds(d time.Duration) *float64 {
+	return new(float64(d.Round(100*time.Microsecond)) / float64(time.Millisecond))
+}
