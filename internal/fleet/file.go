@@ -112,6 +112,9 @@ func (f *File) OriginOf(region string) string {
 	return ""
 }
 
+// IsOrigin reports whether the node with an id is the origin of its region.
+func (f *File) IsOrigin(node string) bool { return node != "" && f.OriginOf(f.RegionOf(node)) == node }
+
 // names reports whether link_costs has a pair of regions.
 func (f *File) names(a, b string) bool {
 	_, ok := f.linkCosts[pair(a, b)]

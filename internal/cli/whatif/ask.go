@@ -6,6 +6,7 @@ import (
 	"fmt"
 	"maps"
 	"slices"
+	"time"
 
 	"github.com/moqmesh/moqmesh/internal/fleet"
 )
@@ -24,6 +25,9 @@ type Question struct {
 	// like the viewers. It matters only with near origins.
 	Publishers map[string]float64
 	Steering   *Steering // nil = the answer has no Rules
+
+	// RoundTrips has measurements between regions for the planner of trees, by [fleet.Pair]. Those in the file come first.
+	RoundTrips map[[2]string]time.Duration
 
 	// HopIDs has the hop ids of all relays and of the [Publishers]; nil = any. Together with the names of streams they
 	// decide between routes of the same price.
@@ -66,12 +70,12 @@ func Ask(q Question) (Answer, error) {
 func (q Question) answer(changed *fleet.File, streams []Stream, was, will audience) Answer {
 	hopIDs := make(map[string]uint64)
 	maps.Copy(hopIDs, q.HopIDs)
-	m := newMesh(streams, hopIDs)
+	m := newMesh(streams, hopIDs, q.RoundTrips)
 	before := m.observe(q.File, newNetwork(q.File, q.Now), was)
 	near, restless := q.File.NearOrigins, m.restless
 	observe := func(f *fleet.File) outcome {
 		if f.NearOrigins != near { // it applies to broadcasts that begin afterwards
-			m, near = newMesh(streams, hopIDs), f.NearOrigins
+			m, near = newMesh(streams, hopIDs, q.RoundTrips), f.NearOrigins
 		}
 		o := m.observe(q.File, newNetwork(f, q.Now).without(q.Then), maps.Clone(will))
 		restless = restless || m.restless
@@ -99,9 +103,16 @@ type outcome struct {
 
 // observe makes the mesh a network, seats an audience, and returns what then flows.
 func (m *mesh) observe(before *fleet.File, n network, a audience) outcome {
+	if n.file.CheapestTrees { // relays keep the last plan until the API has seen the change
+		n = n.planned(m.plan)
+	}
 	m.become(n)
 	o := outcome{network: n, ways: make(map[string][]string), flows: make(map[[2]string]float64), viewers: make(map[string]float64)}
 	o.displaced = a.rehouse(before, n, m.serves)
+	if n.file.CheapestTrees {
+		o.network = n.planned(m.forecast(n, a, n.file.TreeBudget).plan)
+		m.become(o.network)
+	}
 	m.watch(a)
 	o.local, o.remote = m.crossings(n.file, true), m.crossings(n.file, false)
 	for _, id := range n.relays {

@@ -5,6 +5,7 @@ import (
 	"time"
 
 	"github.com/moqmesh/moqmesh/internal/route"
+	"github.com/moqmesh/moqmesh/internal/treeplan"
 )
 
 const (
@@ -22,17 +23,20 @@ const (
 
 // mesh is relays that exchange messages in simulated time.
 type mesh struct {
-	now      time.Time
-	streams  []Stream
-	byName   map[string]int // index in streams
-	hopIDs   map[string]uint64
-	relays   []*relay
-	byID     map[string]*relay
-	sessions map[[2]string]*session // the dialler's end, by dialler and peer
-	lost     []uint64               // hop ids
-	inFlight []message
-	peers    route.Peer // the last one given out
-	restless bool       // it did not become quiet in time
+	now     time.Time
+	streams []Stream
+	byName  map[string]int // index in streams
+	hopIDs  map[string]uint64
+	// roundTrips has those that the API has measured between regions, by [fleet.Pair].
+	roundTrips map[[2]string]time.Duration
+	relays     []*relay
+	byID       map[string]*relay
+	sessions   map[[2]string]*session // the dialler's end, by dialler and peer
+	plan       *treeplan.Plan         // that the relays follow; nil = none
+	lost       []uint64               // hop ids
+	inFlight   []message
+	peers      route.Peer // the last one given out
+	restless   bool       // it did not become quiet in time
 }
 
 // message is an announcement, a subscription, or the end of one.
@@ -44,9 +48,9 @@ type message struct {
 	route     route.Route
 }
 
-func newMesh(streams []Stream, hopIDs map[string]uint64) *mesh {
+func newMesh(streams []Stream, hopIDs map[string]uint64, roundTrips map[[2]string]time.Duration) *mesh {
 	m := &mesh{
-		now: epoch, streams: streams, hopIDs: hopIDs,
+		now: epoch, streams: streams, hopIDs: hopIDs, roundTrips: roundTrips,
 		byName: make(map[string]int), byID: make(map[string]*relay), sessions: make(map[[2]string]*session),
 	}
 	for i, s := range streams {
@@ -67,7 +71,7 @@ func (m *mesh) become(n network) {
 	for _, l := range n.links {
 		near, far := m.byID[l.dialler], m.byID[l.ID]
 		s := m.sessions[[2]string{l.dialler, l.ID}]
-		if s == nil {
+		if s == nil || s.closed {
 			s = near.open()
 			s.far = far.open()
 			s.far.far, m.sessions[[2]string{l.dialler, l.ID}] = s, s
@@ -94,6 +98,7 @@ func (m *mesh) become(n network) {
 		}
 	}
 	m.relays = slices.DeleteFunc(m.relays, func(r *relay) bool { return m.byID[r.id] == nil })
+	m.follow(n.file, n.plan)
 	m.settle()
 }
 

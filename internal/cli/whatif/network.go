@@ -7,6 +7,7 @@ import (
 	"time"
 
 	"github.com/moqmesh/moqmesh/internal/fleet"
+	"github.com/moqmesh/moqmesh/internal/treeplan"
 )
 
 // Trouble is what is out of order in a fleet.
@@ -34,6 +35,8 @@ type network struct {
 	cordoned []string
 	relays   []string // in the order of the file
 	links    []link
+	cut      [][2]string         // see Trouble
+	plan     *treeplan.Plan      // nil = the relays follow none
 	origins  []string            // to which publishers are connected, the first choice first
 	near     map[string][]string // the same for those who name a region, with near origins
 }
@@ -44,23 +47,45 @@ var epoch = time.Unix(0, 0)
 // newNetwork returns a fleet as the control API links it while it has some trouble. Relays that the file lacks are
 // ignored.
 func newNetwork(f *fleet.File, t Trouble) network {
-	n, state := network{file: f, cordoned: t.Cordoned}, stateOf(f, t.Cordoned)
+	n := network{file: f, cordoned: t.Cordoned, links: linksOf(f, stateOf(f, t.Cordoned))}
 	for _, r := range f.Regions {
 		for _, node := range append([]fleet.Node{r.Origin}, r.Edges...) {
 			n.relays = append(n.relays, node.ID)
+		}
+	}
+	return n.without(t)
+}
+
+// linksOf returns the links that the control API tells the relays to dial.
+func linksOf(f *fleet.File, state *fleet.State) (links []link) {
+	for _, r := range f.Regions {
+		for _, node := range append([]fleet.Node{r.Origin}, r.Edges...) {
 			peers, _ := state.Mesh(node.URL)
 			for _, p := range peers {
 				l := link{dialler: node.ID, Peer: p}
-				if f.NearOrigins && node.ID == r.Origin.ID {
+				if f.TwoWay() && node.ID == r.Origin.ID {
 					l.back = p.Capacity
 				}
 				if p.ID != node.ID { // two relays with one URL
-					n.links = append(n.links, l)
+					links = append(links, l)
 				}
 			}
 		}
 	}
-	return n.without(t)
+	return links
+}
+
+// planned returns the network with the links of a plan.
+func (n network) planned(plan *treeplan.Plan) network {
+	state := stateOf(n.file, n.cordoned)
+	state.SetPlan(plan)
+	n.plan, n.links = plan, slices.DeleteFunc(linksOf(n.file, state), n.lacks)
+	return n
+}
+
+// lacks reports whether a link is cut, or one of its relays is lost.
+func (n network) lacks(l link) bool {
+	return !n.has(l.dialler) || !n.has(l.ID) || slices.ContainsFunc(n.cut, l.joins)
 }
 
 func stateOf(f *fleet.File, cordoned []string) *fleet.State {
@@ -76,6 +101,7 @@ func stateOf(f *fleet.File, cordoned []string) *fleet.State {
 func (n network) without(t Trouble) network {
 	lost := func(id string) bool { return slices.Contains(t.Lost, id) }
 	n.relays = slices.DeleteFunc(slices.Clone(n.relays), lost)
+	n.cut = slices.Concat(n.cut, t.Cut)
 	n.links = slices.DeleteFunc(slices.Clone(n.links), func(l link) bool {
 		return lost(l.dialler) || lost(l.ID) || slices.ContainsFunc(t.Cut, l.joins)
 	})
@@ -134,7 +160,8 @@ func checkTrouble(f *fleet.File, cordoned []string, t Trouble) error {
 	}
 	links := newNetwork(f, Trouble{Cordoned: cordoned}).links
 	for _, ends := range t.Cut {
-		if !slices.ContainsFunc(links, func(l link) bool { return l.joins(ends) }) {
+		plannable := f.CheapestTrees && ends[0] != ends[1] && f.IsOrigin(ends[0]) && f.IsOrigin(ends[1])
+		if !plannable && !slices.ContainsFunc(links, func(l link) bool { return l.joins(ends) }) {
 			return fmt.Errorf("the fleet has no link between %s and %s", ends[0], ends[1])
 		}
 	}
