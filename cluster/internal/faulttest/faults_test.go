@@ -101,6 +101,10 @@ func TestRandomFaults(t *testing.T) {
 	judgeSeeds(t, simscript.Random, seeds(t, "0-1", "0-35", "0-1999"))
 }
 
+func TestRandomTrees(t *testing.T) {
+	judgeSeeds(t, simscript.RandomTrees, seeds(t, "0", "0-5", "0-499"))
+}
+
 func TestRandomLoad(t *testing.T) {
 	testtool.Slow(t)
 	judgeSeeds(t, simscript.RandomLoad, seeds(t, "0", "1-2", "0-99"))
@@ -176,5 +180,17 @@ func TestRoutesIgnoreLatency(t *testing.T) {
 	yFirst := mustPass(t, fmt.Sprintf(script, 80, 5)).Routes
 	if !maps.Equal(xFirst, yFirst) {
 		t.Errorf("routes are %v if x notices first, and %v if y does", xFirst, yFirst)
+	}
+}
+
+// Failover needs no API, so a plan does not make it slower. The prices of the links give the same tree without one.
+func TestPlanDoesNotDelayFailover(t *testing.T) {
+	testtool.SlowWithRace(t)
+	const script = `set tracks=video quick=1; relay h cents=1; link h-o cost=10; link x-o cost=20; link y-o cost=20
+		link x-h; link y-h; link x-y cost=20; 0 pub o; 1 view x; 1 view y; 14 expect x via=h; 14 expect y via=h; 15 kill h;`
+	const frame = 100 * time.Millisecond
+	plain, planned := mustPass(t, script).Gap, mustPass(t, script+"set trees=1").Gap
+	if planned >= plain+frame {
+		t.Errorf("video freezes for %v with a plan, and for %v without", planned, plain)
 	}
 }

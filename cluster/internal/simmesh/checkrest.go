@@ -74,7 +74,8 @@ func (j *judge) inspectLinks(f Failures) {
 		for side, r := range l.relays() {
 			other := l.relays()[1-side]
 			for _, c := range r.origin.Explain(j.paths[0]) {
-				if c.Link.ID == other.id && c.Price != l.price(r) {
+				planned := j.followsPlans() && (c.PriceFrom == "tree" || c.PriceFrom == "detour")
+				if c.Link.ID == other.id && !planned && c.Price != l.price(r) {
 					f.add(WrongPrice, "%s costs %d, want %d", direction(other, r), c.Price, l.price(r))
 				}
 			}

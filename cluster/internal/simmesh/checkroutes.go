@@ -54,8 +54,11 @@ func (j *judge) inspectTrees(f Failures) {
 		for _, d := range t.directions {
 			want[d] += len(j.tracks)
 		}
-		// Protection and capacities are reasons to pay more.
-		if p := j.onlySource(path); p != nil && !j.m.protect && !j.hasCapacities() {
+		switch p := j.onlySource(path); {
+		case p == nil, j.m.protect, j.hasCapacities(): // the last two are reasons to pay more
+		case j.followsPlans():
+			j.inspectPlan(f, t, path, audience)
+		default:
 			j.inspectBill(f, t, p, audience)
 		}
 	}
@@ -105,7 +108,7 @@ func (j *judge) inspectBill(f Failures, t *tree, p *scriptPublisher, audience ma
 
 // inspectUnwatched demands shortest paths for the broadcast that no discount applies to.
 func (j *judge) inspectUnwatched(f Failures) {
-	if len(j.publishers) == 0 || j.hasCapacities() {
+	if len(j.publishers) == 0 || j.hasCapacities() || j.followsPlans() {
 		return
 	}
 	p := j.publishers[0]

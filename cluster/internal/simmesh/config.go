@@ -61,7 +61,8 @@ func (r *Relay) clusterConfig() cluster.Config {
 		cfg.Node, cfg.Mesh = r.url(), true
 	}
 	if r.m.api {
-		r.m.check(r.list.set(cfg.Static))
+		r.follow()
+		cfg.ConnectAPICache = r.listCache
 		cfg.Static, cfg.ConnectAPI, cfg.Client = nil, "http://peers.invalid/", &http.Client{Transport: &r.list}
 	}
 	return cfg

@@ -43,7 +43,8 @@ type judge struct {
 	zero     time.Time
 	agenda   []event // by time
 	inbox    inbox
-	label    string // of its goroutines
+	label    string   // of its goroutines
+	api      *planAPI // nil without planned trees
 
 	paths, tracks []string // of each publisher
 	links         []*scriptLink
@@ -114,6 +115,8 @@ func (j *judge) buildMesh(s simscript.Script) {
 	m, set := j.m, j.settings
 	m.shipped = true
 	m.gossip, m.api, m.protect, m.public = set.On("gossip"), set.On("api"), set.On("protect"), set.On("public")
+	m.trees = set.On("trees")
+	m.api = m.api || m.trees
 	m.speaks = j.versions(set)
 	if j.opts.Logs {
 		m.log = j.traceLogger()
@@ -127,7 +130,11 @@ func (j *judge) buildMesh(s simscript.Script) {
 	}
 	for i, a := range m.relays {
 		for _, b := range m.relays[i+1:] {
-			if m.gossip && j.between(a, b) == nil {
+			switch {
+			case j.between(a, b) != nil:
+			case m.trees:
+				j.addLink(a.name+"-"+b.name, simscript.Args{"ondemand": "1"})
+			case m.gossip:
 				j.addLink(a.name+"-"+b.name, nil).unlisted++
 			}
 		}
@@ -136,6 +143,11 @@ func (j *judge) buildMesh(s simscript.Script) {
 		// Ids break ties, so they must stay the same when a script is shrunk.
 		r.renew(uint64(crc32.ChecksumIEEE([]byte(r.name))))
 		j.names[r.id] = r.name
+	}
+	if m.trees {
+		j.startAPI(s)
+	}
+	for _, r := range m.relays {
 		r.start()
 	}
 }

@@ -44,6 +44,7 @@ func TestChecksCanFail(t *testing.T) {
 		j.m.check(err)
 		j.m.t.Cleanup(s.Close)
 	}
+	const hub = "set trees=1; link x-o; link x-a; relay a cents=0; 1 view x;" // x and e pull through a
 	const standby = "0.5 pub e cost=10000000;"
 	for _, tt := range []struct {
 		check  Check
@@ -105,6 +106,10 @@ func TestChecksCanFail(t *testing.T) {
 				return true
 			})
 		}},
+		{OffTree, hub + "5 killapi", func(j *judge) { j.m.Relay("x").origin.SetPlan(nil) }},
+		{OverBudget, hub, func(j *judge) { j.settings["budget"] = "0"; freezeLists(j) }},
+		{Expensive, hub, func(j *judge) { j.api.cents[j.m.Relay("a")] = 50; freezeLists(j) }},
+		{Expect, hub + "set quick=1; 8.5 tariff a cents=50; 8.6 audit", nil},
 		{Copies, "link x-o", stranger},
 		{LeakedSubscription, "link x-o", stranger},
 		{LeakedRoute, "", func(j *judge) { j.publishers[0].leave = func() {} }},
@@ -121,6 +126,16 @@ func TestChecksCanFail(t *testing.T) {
 			}
 		})
 	}
+}
+
+// freezeLists keeps new plans from the relays, while the judge believes that the API works.
+func freezeLists(j *judge) {
+	j.every(j.now(), sampleEvery, func() bool {
+		for _, r := range j.m.relays {
+			r.list.current.Store(nil)
+		}
+		return true
+	})
 }
 
 func blockForever() { select {} }

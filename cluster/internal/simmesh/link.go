@@ -27,6 +27,7 @@ type Link struct {
 	window   uint64 // the dialling relay's flow control window, in bytes; 0 = the default
 	renewals int
 	upstream bool
+	onDemand bool               // either end dials it, while a plan says so
 	speaks   *protocol.Versions // nil = those of the mesh
 	unlisted int                // reasons why from has no entry for it; gossip may still dial over it
 

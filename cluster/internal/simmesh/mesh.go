@@ -38,6 +38,7 @@ type Mesh struct {
 	shipped bool // relays have the limits, congestion control and stateless resets of the real program
 	gossip  bool // relays announce themselves and dial each other
 	api     bool // relays get their peers from connect_api
+	trees   bool // their lists have planned trees, and come from a planAPI
 	protect bool // all broadcasts are protected
 	log     *slog.Logger
 

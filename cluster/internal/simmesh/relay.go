@@ -26,12 +26,13 @@ const listenPort = 4443
 
 // Relay is one relay of a mesh.
 type Relay struct {
-	m        *Mesh
-	name     string
-	number   int
-	cacheAge time.Duration // cache.duration; 0 = no limit
-	unprobed bool          // as with cluster.probes = false
-	list     peerList
+	m         *Mesh
+	name      string
+	number    int
+	cacheAge  time.Duration // cache.duration; 0 = no limit
+	unprobed  bool          // as with cluster.probes = false
+	list      peerList
+	listCache string // cluster.connect_api_cache
 
 	// The rest is reset when the relay is restarted.
 	id         uint64
@@ -139,7 +140,7 @@ func (r *Relay) up() bool { return r.alive() && !r.draining.Load() }
 func (r *Relay) entries() (list []peers.Entry) {
 	r.m.t.Helper()
 	for _, l := range r.m.links {
-		if l.from == r && l.unlisted == 0 {
+		if l.from == r && l.unlisted == 0 && !l.onDemand {
 			e, err := l.entry()
 			if err != nil {
 				r.m.t.Fatal(err)
@@ -153,11 +154,13 @@ func (r *Relay) entries() (list []peers.Entry) {
 // follow applies changed settings of links.
 func (r *Relay) follow() {
 	r.m.t.Helper()
-	if r.m.api {
+	switch {
+	case r.m.trees: // the API updates all lists when it plans
+	case r.m.api:
 		r.m.check(r.list.set(r.entries()))
-		return
+	default:
+		r.m.check(r.cluster.SetStatic(r.entries()))
 	}
-	r.m.check(r.cluster.SetStatic(r.entries()))
 }
 
 // Stop ends the relay normally: peers and clients are notified.
@@ -256,7 +259,7 @@ var errNoLink = errors.New("no link there")
 func (r *Relay) linkTo(host string) (*Link, error) {
 	var other *Link
 	for _, l := range r.m.links {
-		if r.m.gossip && l.to == r && l.from.address(listenPort) == host {
+		if (r.m.gossip || l.onDemand) && l.to == r && l.from.address(listenPort) == host {
 			return l, nil
 		}
 		if l.from != r {

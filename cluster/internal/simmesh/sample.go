@@ -19,6 +19,7 @@ const loopTimeout = time.Second
 func (j *judge) sample() {
 	synctest.Wait()
 	now := j.now()
+	j.sampleLists()
 	for _, l := range j.links {
 		l.healthySince = min(l.healthySince, now)
 		if !l.clean(now) || !l.connected() {

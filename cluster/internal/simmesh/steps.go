@@ -67,6 +67,12 @@ func (j *judge) perform(s simscript.Step) (end func()) {
 			}
 		}
 		return j.impair(s, lines...)
+	case "tariff":
+		j.setTariff(s)
+	case "killapi":
+		return j.killAPI()
+	case "audit":
+		j.audit()
 	case "expect":
 		j.checkExpectation(s)
 	case "dump":

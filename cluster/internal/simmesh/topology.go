@@ -21,6 +21,7 @@ const spareCost = 1 << 22
 type scriptLink struct {
 	*Link
 	faultyLine
+	cents        int           // the price of a gigabyte in both directions; 0 = that of the sender
 	healthySince time.Duration // since when it has had a session and no fault; never = it does not now
 }
 
@@ -28,6 +29,10 @@ func (j *judge) addLink(name string, args simscript.Args) *scriptLink {
 	l := &scriptLink{Link: j.m.addLink(name), healthySince: never}
 	l.cost, l.capacity, l.upstream = args["cost"], uint64(args.Int("cap", 0)), args.On("upstream")
 	l.back, l.window = args["back"], uint64(args.Int("window", 0))
+	l.cents, l.onDemand = args.Int("cents", 0), args.On("ondemand")
+	if l.onDemand {
+		l.cost, l.unlisted = cmp.Or(l.cost, simscript.SpareCost), 1
+	}
 	l.speaks = new(j.versions(args))
 	l.delay, l.apply = time.Duration(args.Int("ms", 20))*time.Millisecond, l.set
 	l.set(l.line())
@@ -56,7 +61,7 @@ func (l *scriptLink) connected() bool {
 	if l.m.gossip {
 		return l.from.reaches(l.to) || l.to.reaches(l.from)
 	}
-	return l.unlisted == 0 && l.from.reaches(l.to)
+	return l.unlisted == 0 && (l.from.reaches(l.to) || l.onDemand && l.to.reaches(l.from))
 }
 
 // reaches reports whether both ends hold a session that r has dialled.

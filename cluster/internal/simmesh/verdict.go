@@ -55,6 +55,8 @@ const (
 	Spare      Check = "spare"
 	Copies     Check = "copies"
 	Detour     Check = "detour"
+	OffTree    Check = "tree"
+	OverBudget Check = "budget"
 	// Expensive is a matter of quality, not an invariant.
 	Expensive Check = "expensive"
 )

@@ -53,9 +53,9 @@ type verb struct {
 
 var verbs = map[string]verb{
 	"set": {true, nothing, "tracks layout fps gop size key audio chat catalog n spread proto protect gossip api public " +
-		"gap drain alarms stall loop rest still settle tail quick resets switches"},
-	"link":  {true, listedLink, "cost back ms proto cap upstream window"},
-	"relay": {true, oneRelay, "cache unprobed"},
+		"gap drain alarms stall loop rest still settle tail quick resets switches trees budget"},
+	"link":  {true, listedLink, "cost back ms proto cap upstream window cents ondemand"},
+	"relay": {true, oneRelay, "cache unprobed cents"},
 
 	"pub":    {false, someRelays, "for cost crash proto"},
 	"view":   {false, someRelays, "for age crash proto"},
@@ -77,6 +77,10 @@ var verbs = map[string]verb{
 	"term":    {false, oneRelay, "for sameid"},
 	"isolate": {false, oneRelay, "for"},
 	"busy":    {false, oneRelay, "for ms"},
+
+	"tariff":  {false, oneRelay, "cents"},
+	"killapi": {false, nothing, "for"},
+	"audit":   {false, nothing, ""},
 
 	"expect": {false, oneRelay, "via pub"},
 	"idle":   {false, anyLink, ""},
@@ -104,7 +108,7 @@ func (v verb) check(key, value string) (err error) {
 		_, err = protocol.ParseVersions([]string{value})
 	case "for", "age", "cache", "chat", "catalog", "gap", "drain", "stall", "loop", "rest", "still", "settle", "tail":
 		_, err = parseSeconds(value)
-	case "protect", "gossip", "api", "public", "quick", "upstream", "crash", "sameid", "unprobed":
+	case "protect", "gossip", "api", "public", "quick", "upstream", "crash", "sameid", "unprobed", "trees", "ondemand":
 		_, err = strconv.ParseUint(value, 10, 1)
 	case "fps", "gop", "audio", "n", "spread":
 		n, _ := strconv.Atoi(value)
@@ -119,6 +123,10 @@ func (v verb) check(key, value string) (err error) {
 
 // resolves reports whether the script has what a step acts on.
 func (s Script) resolves(step Step) bool {
+	needsAPI := step.Verb == "tariff" || step.Verb == "killapi" || step.Verb == "audit" || step.Has("ondemand")
+	if needsAPI && !s.Settings().On("trees") {
+		return false
+	}
 	var relays, links []string
 	for _, l := range s.Steps("link") {
 		relays, links = append(relays, l.Names()...), append(links, l.Target)

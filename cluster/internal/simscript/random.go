@@ -16,7 +16,8 @@ func Random(seed uint64) Script {
 	g.addPublishers()
 	g.addViewers()
 	for range 2 + g.IntN(5) {
-		g.addFault()
+		g.addFault("cut", "cut", "deaf", "mute", "delay", "loss", "narrow", "mtu", "unlist", "price", "renew",
+			"kill", "kill", "term", "isolate", "uplink")
 	}
 	if g.chance(25) {
 		g.add("set layout=" + g.oneOf(ByLayer, ByObject))
@@ -162,11 +163,11 @@ func (g *generator) addViewers() {
 	}
 }
 
-func (g *generator) addFault() {
+// addFault adds a step with one of the verbs.
+func (g *generator) addFault(verbs ...string) {
 	at, link := seconds(g.faultTime()), g.oneOf(g.links...)
 	lasts := "for=" + g.oneOf("0.5", "1", "3", "6", "15")
-	verb := g.oneOf("cut", "cut", "deaf", "mute", "delay", "loss", "narrow", "mtu", "unlist", "price", "renew",
-		"kill", "kill", "term", "isolate", "uplink")
+	verb := g.oneOf(verbs...)
 	switch verb {
 	case "price":
 		g.add(at, verb, link, g.cost())

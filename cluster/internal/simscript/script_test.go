@@ -34,7 +34,7 @@ func TestParseRejects(t *testing.T) {
 	for _, step := range []string{
 		"5", "cut a-b", "1 link c-d", "1 snip a-b", "1 cut a-c", "1 cut a", "1 kill x", "1 view", "1 dump a",
 		"1 cut a-b fro=1", "1 cut a-b for=-1", "1 write subtitles", "link a-a", "link b-a",
-		"set gap=", "set fps=0", "set quick=yes", "set proto=smtp", "set tracks=v",
+		"set gap=", "set fps=0", "set quick=yes", "set proto=smtp", "set tracks=v", "1 killapi", "link c-a ondemand=1",
 	} {
 		if _, err := Parse("link a-b; link b-c;" + step); err == nil {
 			t.Errorf("%q is accepted", step)
@@ -49,11 +49,11 @@ func TestRandomIsRepeatableAndHasAllFaults(t *testing.T) {
 		if again := mustParse(t, Random(seed).String()); again.String() != s.String() {
 			t.Fatalf("seed %d gives %v, then %v", seed, s, again)
 		}
-		for _, step := range append(s, mustParse(t, RandomLoad(seed).String())...) {
+		for _, step := range slices.Concat(s, mustParse(t, RandomLoad(seed).String()), mustParse(t, RandomTrees(seed).String())) {
 			delete(unused, step.Verb)
 		}
 	}
-	got, want := slices.Sorted(maps.Keys(unused)), []string{"dump", "expect", "idle", "relay", "write"}
+	got, want := slices.Sorted(maps.Keys(unused)), []string{"audit", "dump", "expect", "idle", "write"}
 	if !slices.Equal(got, want) {
 		t.Errorf("unused verbs are %v, want %v", got, want)
 	}
