@@ -13,7 +13,7 @@ import (
 // appliedTrees is what the origin's plan was made from.
 type appliedTrees struct {
 	list *treelist.List
-	ids  map[treelist.Relay]uint64
+	ids  map[treelist.TreeRelay]uint64
 }
 
 // followTrees gives the origin a new plan if the trees of ConnectAPI have changed, or the hop id of a relay in them.
@@ -27,16 +27,16 @@ func (c *Cluster) followTrees() {
 		return
 	}
 	c.trees = appliedTrees{list, ids}
-	c.cfg.Origin.SetPlan(list.Plan(func(r treelist.Relay) uint64 { return ids[r] }))
+	c.cfg.Origin.SetPlan(list.Plan(func(r treelist.TreeRelay) uint64 { return ids[r] }))
 }
 
 // hopIDs returns the present hop ids of the relays in a list, which can be nil.
-func (c *Cluster) hopIDs(list *treelist.List) map[treelist.Relay]uint64 {
+func (c *Cluster) hopIDs(list *treelist.List) map[treelist.TreeRelay]uint64 {
 	if list == nil {
 		return nil
 	}
 	links := c.linksByAddress()
-	ids := make(map[treelist.Relay]uint64, len(list.Relays))
+	ids := make(map[treelist.TreeRelay]uint64, len(list.Relays))
 	for _, r := range list.Relays {
 		ids[r] = r.ID
 		if e, _, err := peers.Parse(r.URL); err == nil {

@@ -52,18 +52,18 @@ func (s *topology) treeLinks(n *node) (list []Peer) {
 }
 
 // TreeRelays returns the region whose origin is at a URL, "" = none is, and the origins of all regions by their ids.
-func (s *topology) TreeRelays(url string) (region string, origins map[string]treelist.Relay) {
+func (s *topology) TreeRelays(url string) (region string, origins map[string]treelist.TreeRelay) {
 	n := s.at(url)
 	if n == nil || n.role != Origin {
 		return "", nil
 	}
-	origins = make(map[string]treelist.Relay, len(s.origins))
+	origins = make(map[string]treelist.TreeRelay, len(s.origins))
 	for _, o := range s.origins {
 		id, err := strconv.ParseUint(o.beat.RelayID, 10, 64)
 		if err != nil { // it has not reported yet
 			id = 0
 		}
-		origins[o.region.ID] = treelist.Relay{URL: o.URL, ID: id}
+		origins[o.region.ID] = treelist.TreeRelay{URL: o.URL, ID: id}
 	}
 	return n.region.ID, origins
 }

@@ -21,12 +21,12 @@ const MaxDocument = 4 << 20
 
 // List has the branches of one relay.
 type List struct {
-	Relays   map[string]Relay `json:"relays" doc:"the relays that the branches name"`
-	Branches []Branch         `json:"branches"`
+	Relays   map[string]TreeRelay `json:"relays" doc:"the relays that the branches name"`
+	Branches []Branch             `json:"branches"`
 }
 
-// Relay identifies another relay. The URL outlasts its restarts, but is of use only to a relay that dials it.
-type Relay struct {
+// TreeRelay identifies another relay. The URL outlasts its restarts, but is of use only to a relay that dials it.
+type TreeRelay struct {
 	URL string `json:"url"`
 	ID  uint64 `json:"id,omitempty" doc:"its hop id; absent = unknown"`
 }
@@ -61,7 +61,7 @@ func (l *List) Check() error {
 
 // Plan returns the list in the form that a routing table takes; nil for a nil list. hopID returns the present hop id of
 // a relay, or 0 if that is unknown.
-func (l *List) Plan(hopID func(Relay) uint64) route.Plan {
+func (l *List) Plan(hopID func(TreeRelay) uint64) route.Plan {
 	if l == nil {
 		return nil
 	}

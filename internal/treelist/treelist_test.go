@@ -6,9 +6,9 @@ import (
 	"github.com/moqmesh/moqmesh/internal/route"
 )
 
-var relays = map[string]Relay{"a": {ID: 1}, "b": {ID: 2}, "c": {ID: 3}, "new": {}}
+var relays = map[string]TreeRelay{"a": {ID: 1}, "b": {ID: 2}, "c": {ID: 3}, "new": {}}
 
-func listedID(r Relay) uint64 { return r.ID }
+func listedID(r TreeRelay) uint64 { return r.ID }
 
 func TestPlan(t *testing.T) {
 	list := &List{Relays: relays, Branches: []Branch{
@@ -48,7 +48,7 @@ func TestPlan(t *testing.T) {
 
 func TestPlanUsesPresentIDs(t *testing.T) {
 	list := &List{Relays: relays, Branches: []Branch{{Source: "a", Parent: "b", Detour: 10}}}
-	plan := list.Plan(func(r Relay) uint64 { return r.ID + 100 })
+	plan := list.Plan(func(r TreeRelay) uint64 { return r.ID + 100 })
 	if got, _ := plan("x", 101); got.Parent != 102 {
 		t.Errorf("the parent is %d, want 102", got.Parent)
 	}

@@ -145,9 +145,9 @@ func (j *judge) listing(r *Relay) *listing {
 			}
 		}
 	}
-	list.trees = &treelist.List{Relays: map[string]treelist.Relay{}, Branches: list.plan.Branches(r.name)}
+	list.trees = &treelist.List{Relays: map[string]treelist.TreeRelay{}, Branches: list.plan.Branches(r.name)}
 	for _, other := range j.m.relays {
-		list.trees.Relays[other.name] = treelist.Relay{URL: other.url(), ID: other.id}
+		list.trees.Relays[other.name] = treelist.TreeRelay{URL: other.url(), ID: other.id}
 	}
 	return list
 }

@@ -23,7 +23,7 @@ func (t *Tracker) SetPlan(p *treeplan.Plan) {
 }
 
 // TreeRelays is [fleet.State.TreeRelays].
-func (t *Tracker) TreeRelays(url string) (region string, origins map[string]treelist.Relay) {
+func (t *Tracker) TreeRelays(url string) (region string, origins map[string]treelist.TreeRelay) {
 	t.mu.Lock()
 	defer t.mu.Unlock()
 	return t.fleet.TreeRelays(url)

@@ -67,10 +67,10 @@ func (n network) survey(roundTrips map[[2]string]time.Duration) fleet.Survey {
 // follow gives the origins their branches of a plan; nil = there is none.
 func (m *mesh) follow(f *fleet.File, plan *treeplan.Plan) {
 	m.plan = plan
-	origins := make(map[string]treelist.Relay)
+	origins := make(map[string]treelist.TreeRelay)
 	for _, r := range f.Regions {
 		if origin := m.byID[r.Origin.ID]; origin != nil {
-			origins[r.ID] = treelist.Relay{ID: origin.hop}
+			origins[r.ID] = treelist.TreeRelay{ID: origin.hop}
 		}
 	}
 	for _, r := range m.relays {
@@ -78,6 +78,6 @@ func (m *mesh) follow(f *fleet.File, plan *treeplan.Plan) {
 		if region := f.RegionOf(r.id); plan != nil && origins[region].ID == r.hop {
 			list = treelist.New(plan.Branches(region), origins)
 		}
-		r.note(r.table.SetPlan(m.now, list.Plan(func(origin treelist.Relay) uint64 { return origin.ID })))
+		r.note(r.table.SetPlan(m.now, list.Plan(func(origin treelist.TreeRelay) uint64 { return origin.ID })))
 	}
 }
