@@ -69,3 +69,12 @@ func TestShrink(t *testing.T) {
 		t.Errorf("shrunk to %q, want %q", got, want)
 	}
 }
+
+// Without trees there are no links on demand, and so no relays that have only those.
+func TestShrinkKeepsScriptsValid(t *testing.T) {
+	s := mustParse(t, "set trees=1; link a-b ondemand=1; 1 view b")
+	got := Shrink(s, func(s Script) bool { return strings.Contains(mustParse(t, s.String()).String(), "view") })
+	if len(got.Steps("link")) != 1 {
+		t.Errorf("shrunk to %q, want a link for the viewer's relay", got)
+	}
+}

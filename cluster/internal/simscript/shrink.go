@@ -32,7 +32,11 @@ func Shrink(s Script, fails func(Script) bool) Script {
 	return s
 }
 
-// pruned returns the script without the steps whose target it lacks.
+// pruned returns the script without the steps whose target it lacks, also once those are gone.
 func (s Script) pruned() Script {
-	return slices.DeleteFunc(slices.Clone(s), func(step Step) bool { return !s.resolves(step) })
+	rest := slices.DeleteFunc(slices.Clone(s), func(step Step) bool { return !s.resolves(step) })
+	if len(rest) < len(s) {
+		return rest.pruned()
+	}
+	return rest
 }
