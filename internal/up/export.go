@@ -41,6 +41,11 @@ func Export(ctx context.Context, o Options, dir string) error {
 	if p.inner, err = p.freePorts(); err != nil {
 		return err
 	}
+	if p.plansTrees() {
+		if err := p.readMeterKey(); err != nil {
+			return err
+		}
+	}
 	if p.local() { // with any pin, the API adds the one that the agent reports
 		pair, err := tls.LoadX509KeyPair(p.folder.Path(state.Certificate), p.folder.Path(state.Certificate))
 		if err != nil {
@@ -69,6 +74,9 @@ func (p *layout) standalone(dir string) map[string]plan.Layers {
 	}
 	set(plan.RelayPart, plan.Values{"web.http.listen": nil, "web.trusted_proxies": nil}, p.ownTLS("listen.tls."),
 		plan.Values{"listen.bind": p.listen(ownRelayPort), relayWeb: p.listen(ownRelayPort), "cluster.node": relayURL})
+	if p.plansTrees() {
+		set(plan.RelayPart, plan.Values{"cluster.connect_api": p.serverPeersURL(api, relayURL)})
+	}
 	if p.local() {
 		set(plan.RelayPart, plan.Values{"listen.tls.generate": p.tls().Generate})
 		set(plan.IngestPart, plan.Values{"rtmps": nil})

@@ -6,6 +6,7 @@ import (
 	"strconv"
 
 	"github.com/moqmesh/moqmesh/internal/config"
+	"github.com/moqmesh/moqmesh/internal/controlapi/apitypes"
 	"github.com/moqmesh/moqmesh/internal/ports"
 	"github.com/moqmesh/moqmesh/internal/up/plan"
 	"github.com/moqmesh/moqmesh/internal/up/state"
@@ -18,6 +19,8 @@ type layout struct {
 	member *state.Member // nil on the first server
 	inner  innerPorts
 	pin    string // SHA-256 of the self-signed certificate, without a name
+	// meterKey is the key from which the first server's node token follows; "" = it has not been read yet.
+	meterKey string
 
 	overriding   []string // flags whose settings are in the file too
 	noTranscoder string   // why a server runs none; "" = it does
@@ -124,8 +127,26 @@ func (p *layout) relay() plan.Relay {
 	}
 	if r.Joined {
 		r.PeersURL = plan.PeersURL(p.apiURL(), p.member.NodeToken)
+	} else if p.plansTrees() {
+		r.PeersURL = p.serverPeersURL(p.apiURL(), r.URL)
 	}
 	return r
+}
+
+// plansTrees reports whether the fleet file has cheapest_trees on. The first server then asks the API for its peers although it
+// dials none, since the API plans only for relays that ask.
+func (p *layout) plansTrees() bool {
+	setting := p.Fleet.Get("cheapest_trees")
+	return setting != nil && setting != false
+}
+
+func (p *layout) serverPeersURL(api, relayURL string) string {
+	return plan.PeersURL(api, apitypes.NodeToken(p.meterKey, relayURL))
+}
+
+func (p *layout) readMeterKey() (err error) {
+	p.meterKey, err = p.folder.Read(state.MeterKey)
+	return err
 }
 
 func (p *layout) fleet(relayURL string) plan.Layers {

@@ -25,7 +25,7 @@ const settleTimeout = 15 * time.Second
 
 // runServer runs the first server of a fleet until ctx ends.
 func (m *machine) runServer(ctx context.Context) error {
-	if err := errors.Join(plan.WriteServerKeys(m.folder), m.writeFiles(), m.folder.Write(state.APIAddress, m.apiURL())); err != nil {
+	if err := errors.Join(plan.WriteServerKeys(m.folder), m.readMeterKey(), m.writeFiles(), m.folder.Write(state.APIAddress, m.apiURL())); err != nil {
 		return err
 	}
 	api, err := m.folder.API()

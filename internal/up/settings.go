@@ -46,7 +46,7 @@ type Settings struct {
 	Archive   config.Table `key:"archive" flag:"-" help:"further settings of the archive"`
 	HLS       config.Table `key:"hls" flag:"-" help:"further settings of the HLS server"`
 	Transcode config.Table `key:"transcode" flag:"-" help:"further settings of the transcoder, which runs if ffmpeg is installed"`
-	Fleet     config.Table `key:"fleet" flag:"-" help:"further keys of the fleet file, such as alerts and prices_per_gb"`
+	Fleet     config.Table `key:"fleet" flag:"-" help:"further keys of the fleet file, such as alerts, prices_per_gb and cheapest_trees"`
 }
 
 // Schema describes the settings.
