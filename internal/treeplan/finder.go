@@ -5,7 +5,7 @@ import "encoding/binary"
 // The work of one round, in links looked at. Most trees are optimal after the descent, which is cheap, so escapes get
 // the smaller part.
 const (
-	descentWork = 40_000_000
+	descentWork = 20_000_000
 	escapeWork  = 10_000_000
 )
 
@@ -14,6 +14,7 @@ type finder struct {
 	network     Network
 	graphs      map[int]*graph // by source
 	paths       map[int]Tree   // by source, see cheapestPaths
+	spanning    map[int]Tree   // by source, see startFor
 	found, last map[string]finding
 	// descents and escapes are the work that is left in this round.
 	descents, escapes int
@@ -25,7 +26,7 @@ type finding struct {
 }
 
 func newFinder(n Network) *finder {
-	return &finder{network: n, graphs: make(map[int]*graph), paths: make(map[int]Tree)}
+	return &finder{network: n, graphs: make(map[int]*graph), paths: make(map[int]Tree), spanning: make(map[int]Tree)}
 }
 
 func (f *finder) beginRound() {
@@ -49,18 +50,18 @@ func (f *finder) cheapestPaths(g *graph) Tree {
 }
 
 // cheapest returns the best tree found for an audience, which reaches no other regions. full lists the links that the
-// caller has penalised in g. The search begins with start, which is also the result if this round has no work left.
-func (f *finder) cheapest(g *graph, audience []int, full []arc, start Tree) Tree {
+// caller has penalised in g. whole is any tree that reaches every region. If this round has no work left, the result is that of startFor.
+func (f *finder) cheapest(g *graph, audience []int, full []arc, whole Tree) Tree {
 	key := keyOf(g.source, audience, full)
 	known, ok := f.found[key]
 	if !ok {
 		known, ok = f.last[key]
 	}
 	if !ok && f.descents <= 0 {
-		return start.pruned(audience)
+		return f.startFor(g, audience, whole).pruned(audience)
 	}
 	if !ok {
-		s := newSearch(g, audience, start)
+		s := newSearch(g, audience, f.startFor(g, audience, whole))
 		s.descend()
 		known, f.descents = finding{tree: s.tree}, f.descents-s.work
 	}
@@ -71,6 +72,20 @@ func (f *finder) cheapest(g *graph, audience []int, full []arc, start Tree) Tree
 	}
 	f.found[key] = known
 	return known.tree
+}
+
+// startFor returns the tree that a search begins with: whole, or the source's tree for viewers in every region if that is
+// cheaper. One search then serves all the streams that are watched nearly everywhere.
+func (f *finder) startFor(g *graph, audience []int, whole Tree) Tree {
+	if f.spanning[g.source] == nil {
+		s := newSearch(g, whole.descend(nil, g.source)[1:], whole)
+		s.descend()
+		f.spanning[g.source], f.descents = s.tree, f.descents-s.work
+	}
+	if spanning := f.spanning[g.source]; cheaper(g.cost(spanning, audience), g.cost(whole, audience)) {
+		return spanning
+	}
+	return whole
 }
 
 func keyOf(source int, audience []int, full []arc) string {

@@ -5,6 +5,7 @@ import "time"
 const (
 	shortestHoldDown = 30 * time.Second
 	longestHoldDown  = 16 * time.Minute
+	quietTime        = 10 * time.Minute
 )
 
 // HoldDown is the time after a change during which no optional one follows. The zero value is over.
@@ -16,9 +17,9 @@ type HoldDown struct {
 // over also holds before Since, which another instance may have read from a clock that is far ahead.
 func (h HoldDown) over(now time.Time) bool { return now.Sub(h.Since).Abs() >= h.Span }
 
-// next returns the hold-down after a change. It doubles unless things have been quiet for three times its length.
+// next returns the hold-down after a change. It doubles unless the last change was long ago: quietTime, and four times its length.
 func (h HoldDown) next(now time.Time) HoldDown {
-	if now.Sub(h.Since).Abs() >= 4*h.Span {
+	if now.Sub(h.Since).Abs() >= max(4*h.Span, quietTime) {
 		return HoldDown{now, shortestHoldDown}
 	}
 	return HoldDown{now, min(2*h.Span, longestHoldDown)}

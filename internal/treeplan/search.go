@@ -9,6 +9,7 @@ type search struct {
 	*graph
 	audience []int
 	work     int // links looked at so far
+	pinned   int // a region that keeps its parent, so that a descent does not undo a forced step; none = no region does
 
 	tree    Tree
 	cost    float64
@@ -20,7 +21,7 @@ type search struct {
 
 func newSearch(g *graph, audience []int, start Tree) *search {
 	size := len(start)
-	s := &search{graph: g, audience: audience, arrival: make([]reach, size), latest: make([]reach, size), trial: make(Tree, size)}
+	s := &search{graph: g, audience: audience, pinned: none, arrival: make([]reach, size), latest: make([]reach, size), trial: make(Tree, size)}
 	s.take(start)
 	return s
 }
@@ -41,9 +42,10 @@ func (s *search) take(t Tree) {
 	s.work += 2 * len(t)
 }
 
-// fits reports whether a region, with all below it, would be in time under a parent.
+// fits reports whether a region, with all below it, may move under a parent and would be in time there.
 func (s *search) fits(parent, at int) bool {
-	return s.prices[parent][at] < unusable && s.over(s.arrival[parent], parent, at).within(s.latest[at])
+	free := at != s.pinned || parent == int(s.tree[at])
+	return free && s.prices[parent][at] < unusable && s.over(s.arrival[parent], parent, at).within(s.latest[at])
 }
 
 // try writes to trial the tree in which hub pulls from parent, and returns its cost. With greedy, hub adopts all regions
@@ -65,7 +67,7 @@ func (s *search) try(parent, hub int, greedy bool) float64 {
 	for _, at := range s.members[1:] {
 		price := s.prices[hub][at]
 		wanted := price < s.prices[s.tree[at]][at] || greedy && price < unusable
-		if wanted && !above[at] && s.over(arrival, hub, at).within(s.latest[at]) {
+		if wanted && !above[at] && at != s.pinned && s.over(arrival, hub, at).within(s.latest[at]) {
 			s.trial[at], moved = byte(hub), true
 		}
 	}
@@ -82,8 +84,11 @@ func (s *search) cheapestParent(at int) int {
 	best := s.source
 	for _, parent := range s.members[1:] {
 		price, least := s.prices[parent][at], s.prices[best][at]
+		if price > least {
+			continue
+		}
 		earlier := s.over(s.arrival[parent], parent, at).delay < s.over(s.arrival[best], best, at).delay
-		if (price < least || price == least && earlier) && s.fits(parent, at) && !s.isBelow(parent, at) {
+		if (price < least || earlier) && s.fits(parent, at) && !s.isBelow(parent, at) {
 			best = parent
 		}
 	}
@@ -150,13 +155,15 @@ func (s *search) escape(limit int) {
 }
 
 // escapeThrough forces the steps of one hub until one leads to a cheaper tree. A hub outside the tree is also tried at the
-// end of its cheapest path, which can have further waypoints.
+// end of its cheapest path, which can have further waypoints. A forced step may make regions below it late; those then take
+// their cheapest paths.
 func (s *search) escapeThrough(hub int, scout *search) bool {
 	if hub == s.source {
 		return false
 	}
 	s.tree = s.extended(s.tree)
 	s.arrival = s.arrivals(s.tree)
+	copy(s.latest, s.limits)
 	s.work += 2 * len(s.tree) * len(s.tree)
 	parents := slices.Clone(s.members)
 	if nearest := int(s.tree[hub]); !slices.Contains(parents, nearest) {
@@ -167,10 +174,17 @@ func (s *search) escapeThrough(hub int, scout *search) bool {
 			if s.try(parent, hub, greedy) == unusable {
 				continue
 			}
-			scout.take(s.trial)
+			start := s.workingPart(s.trial)
+			if !start.reaches(s.audience) {
+				start = s.extended(start.pruned(s.audience))
+				s.work += 2 * len(start) * len(start)
+			}
+			scout.pinned = hub
+			scout.take(start)
 			scout.descend()
 			if cheaper(scout.cost, s.cost) {
 				s.take(scout.tree)
+				s.descend()
 				return true
 			}
 		}
