@@ -11,8 +11,10 @@ import (
 
 	"github.com/moqmesh/moqmesh/control/alert"
 	"github.com/moqmesh/moqmesh/control/internal/agentdocs"
+	"github.com/moqmesh/moqmesh/control/internal/planning"
 	"github.com/moqmesh/moqmesh/control/internal/tracker"
 	"github.com/moqmesh/moqmesh/internal/build"
+	"github.com/moqmesh/moqmesh/internal/controlapi/apitypes"
 	"github.com/moqmesh/moqmesh/internal/fleet"
 )
 
@@ -124,6 +126,27 @@ func (m *metrics) exposure(exposed func(now time.Time) map[string]string) {
 	m.registry.MustRegister(prometheus.NewGaugeFunc(prometheus.GaugeOpts{
 		Name: prefix + "exposed_streams", Help: "Streams that an outdated relay or archive opens to the tokens of a stream above them.",
 	}, func() float64 { return float64(len(exposed(time.Now()))) }))
+}
+
+// trees registers the metrics of planned trees.
+func (m *metrics) trees(s *planning.Service) {
+	for routes, of := range map[string]func(apitypes.LinkCosts) float64{
+		"planned":   func(c apitypes.LinkCosts) float64 { return c.Planned },
+		"cheapest":  func(c apitypes.LinkCosts) float64 { return c.Cheapest },
+		"from_home": func(c apitypes.LinkCosts) float64 { return c.FromHome },
+	} {
+		m.registry.MustRegister(prometheus.NewGaugeFunc(prometheus.GaugeOpts{
+			Name: prefix + "link_cost_per_hour", Help: "Hourly cost of the links between regions in the fleet file's currency, by choice of routes; 0 without cheapest_trees.", ConstLabels: prometheus.Labels{"routes": routes},
+		}, func() float64 {
+			if status := s.Status(); status != nil {
+				return of(status.PerHour)
+			}
+			return 0
+		}))
+	}
+	m.registry.MustRegister(prometheus.NewCounterFunc(prometheus.CounterOpts{
+		Name: prefix + "tree_plans_total", Help: "Plans of trees that this instance has issued.",
+	}, func() float64 { return float64(s.Issued()) }))
 }
 
 // members registers the gauges of the services and of the streams that nobody records.

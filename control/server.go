@@ -105,6 +105,7 @@ func New(ctx context.Context, cfg conf.Control, log *slog.Logger) (*Server, erro
 	s.loadPlan(ctx)
 	s.metrics.watch(s.tracker, s.docs)
 	s.metrics.members(s.services)
+	s.metrics.trees(s.planning)
 	s.metrics.exposure(s.boundaries.exposed)
 	s.metrics.deliveries(s.alerts.Counts)
 	s.api = s.handler()

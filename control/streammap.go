@@ -6,6 +6,7 @@ import (
 	"slices"
 
 	"github.com/moqmesh/moqmesh/control/web"
+	"github.com/moqmesh/moqmesh/internal/controlapi/apitypes"
 )
 
 // maxShownStreams limits the streams that operators can choose from on the map.
@@ -35,6 +36,9 @@ func (d desk) Streams(id string) (all []web.Stream) {
 	}
 	return all[:min(len(all), maxShownStreams)]
 }
+
+// Tree returns the planned tree of a stream.
+func (d desk) Tree(stream string) (apitypes.StreamTree, error) { return d.relays.treeOf(stream) }
 
 // Accounts returns the names of accounts by scope.
 func (d desk) Accounts(context.Context) map[string]string {

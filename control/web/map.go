@@ -33,7 +33,9 @@ type mapView struct {
 	fleet.Overview
 	accounts
 	Roots   []branch
-	Idle    []branch   // links that the tree does not show
+	Planned []branch   // links of planned trees that the drawing does not show
+	Idle    []branch   // other links that it does not show
+	Tree    *treeView  // of Shown; nil = none is shown, or the fleet plans no trees
 	Streams []Stream   // the most watched first
 	Shown   *Stream    // whose way is shown; nil = none
 	Asked   string     // id of a stream that has no sessions; "" = none
@@ -62,6 +64,7 @@ type branch struct {
 	// Source is true if it is published there.
 	Carries, Source bool
 	Here            int
+	OtherWay        bool // the broadcast does not come over Link
 }
 
 // showMap serves the map.
@@ -84,9 +87,20 @@ func (o *operator) showMap(w http.ResponseWriter, r *http.Request) {
 		v.Asked = asked
 	}
 	v.Roots = grow(v.Overview, v.Shown)
+	if desk, ok := o.desk.(treeDesk); ok && v.Shown != nil && v.CheapestTrees != nil {
+		tree, err := desk.Tree(v.Shown.ID)
+		v.Tree = newTreeView(v.Overview, tree, err)
+		if len(tree.Links) > 0 {
+			v.Tree.mark(v.Roots, fleet.RegionsByRelay(v.Overview))
+		}
+	}
 	used := inUse(v.Overview)
 	for _, l := range slices.Concat(v.Links, v.OtherLinks) {
-		if used[l.From].To != l.To {
+		switch drawn := used[l.From]; {
+		case drawn != nil && drawn.To == l.To:
+		case l.Tree:
+			v.Planned = append(v.Planned, branch{Link: &l})
+		default:
 			v.Idle = append(v.Idle, branch{Link: &l})
 		}
 	}
@@ -132,11 +146,28 @@ func inUse(v fleet.Overview) map[string]*fleet.Link {
 		links[l.From] = &l
 	}
 	for _, l := range v.OtherLinks {
-		if first := links[l.From]; first == nil || l.Up != nil && brings(&l) > brings(first) {
+		first := links[l.From]
+		if (first == nil || l.Up != nil && brings(&l) > brings(first)) && !pullsThrough(links, l.To, l.From) {
 			links[l.From] = &l
 		}
 	}
 	return links
+}
+
+// pullsThrough reports whether the links lead from a relay to another. Drawing a link back would close a circle, and
+// take its relays off the map.
+func pullsThrough(links map[string]*fleet.Link, relay, other string) bool {
+	for range len(links) {
+		l := links[relay]
+		if l == nil {
+			return false
+		}
+		relay = l.To
+		if relay == other {
+			return true
+		}
+	}
+	return false
 }
 
 // grow makes the tree of who pulls from whom. It keeps the order of the fleet file.
@@ -198,7 +229,10 @@ func (b branch) Flow() string {
 
 func (b branch) Terms() string {
 	price := "price " + strconv.FormatUint(b.Link.Cost, 10)
-	if b.Link.Spare {
+	switch {
+	case b.Link.Tree:
+		price = "in a tree"
+	case b.Link.Spare:
 		price = "spare"
 	}
 	if b.Link.Loss == nil || b.Weight() == 0 {

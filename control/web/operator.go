@@ -14,7 +14,7 @@ import (
 	"github.com/moqmesh/moqmesh/internal/fleet"
 )
 
-var operatorPage = newPage("operator")
+var operatorPage = newPage("operator", "bill.css")
 
 // maxForm bounds the body of an action, in bytes.
 const maxForm = 4 << 10
@@ -176,6 +176,7 @@ func (v operatorView) Tone() fleet.NodeStatus            { return overviewTone(v
 func (v operatorView) Figures(n fleet.NodeBrief) figures { return newFigures(v.At, n, v.history[n.ID]) }
 func (v operatorView) Subject(a fleet.Alert) string      { return subject(a, v.accounts) }
 func (v operatorView) Sent() []sentAlert                 { return newSentAlerts(v.Overview) }
+func (v operatorView) Bill() *linkBill                   { return newLinkBill(v.Overview) }
 func (v operatorView) Recovered(a fleet.Alert) string    { return recovered(v.Overview, a) }
 
 func (o *operator) show(w http.ResponseWriter, r *http.Request) {

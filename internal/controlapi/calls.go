@@ -98,6 +98,12 @@ func (a *Client) Fleet(ctx context.Context) (v fleet.Overview, doc []byte, err e
 	return v, doc, err
 }
 
+// Tree returns the planned tree of the stream with an id, and the answer as it came.
+func (a *Client) Tree(ctx context.Context, stream string) (v apitypes.StreamTree, doc []byte, err error) {
+	doc, err = a.Ask(ctx, http.MethodGet, "/v1/fleet/tree?"+url.Values{"stream": {stream}}.Encode(), "", &v)
+	return v, doc, err
+}
+
 // Copies returns how viewers are spread over relays, with the first page of streams.
 func (a *Client) Copies(ctx context.Context) (v apitypes.Copies, err error) {
 	_, err = a.Ask(ctx, http.MethodGet, "/v1/fleet/copies", "", &v)

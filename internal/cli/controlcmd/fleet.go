@@ -24,6 +24,7 @@ func fleetMain(ctx context.Context, args []string, std cli.Streams) int {
 		{Name: "alert", Summary: "test alert channels and acknowledge active alerts", Main: fleetAlertMain},
 		{Name: "usage", Summary: "add up the sessions of accounts and streams, also as CSV", Main: fleetUsageMain},
 		{Name: "costs", Summary: "show what regions and links have cost, by day and account", Main: fleetCostsMain},
+		{Name: "tree", Summary: "show the planned tree of a stream, with its cost and delays", Main: fleetTreeMain},
 	}
 	return cli.DispatchOrFirst(ctx, "moqmesh fleet", list, args, std)
 }

@@ -48,6 +48,9 @@ func printFleet(out io.Writer, v fleet.Overview) error {
 	if err := printPresentCosts(out, v); err != nil {
 		return err
 	}
+	if err := printPlan(out, v); err != nil {
+		return err
+	}
 	for _, r := range v.Regions {
 		for _, n := range r.Nodes {
 			if n.Reason != "" { // with more than fits into the table
