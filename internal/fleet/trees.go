@@ -51,10 +51,11 @@ func (s *topology) treeLinks(n *node) (list []Peer) {
 	return list
 }
 
-// TreeRelays returns the region whose origin is at a URL, "" = none is, and the origins of all regions by their ids.
+// TreeRelays returns the region whose origin is at a URL, and the origins of all regions by their ids. The region is ""
+// if there is none, or if its origin is known to follow no plans.
 func (s *topology) TreeRelays(url string) (region string, origins map[string]treelist.TreeRelay) {
 	n := s.at(url)
-	if n == nil || n.role != Origin {
+	if n == nil || n.role != Origin || n.beat.RelayOK && !n.beat.RelayTrees {
 		return "", nil
 	}
 	origins = make(map[string]treelist.TreeRelay, len(s.origins))

@@ -37,8 +37,8 @@ type savedPlan struct {
 func (s *Service) Load(ctx context.Context) error {
 	ctx, cancel := context.WithTimeout(ctx, storeTime)
 	defer cancel()
-	var sum summary
-	if err := s.read(ctx, summaryNote, &sum); err != nil {
+	sum, err := readNote[summary](ctx, s.cfg, summaryNote)
+	if err != nil {
 		return err
 	}
 	first := s.handout.Load() == nil
@@ -48,8 +48,8 @@ func (s *Service) Load(ctx context.Context) error {
 	if !first && sum.Version == s.version {
 		return nil
 	}
-	var saved savedPlan
-	if err := s.read(ctx, planNote, &saved); err != nil {
+	saved, err := readNote[savedPlan](ctx, s.cfg, planNote)
+	if err != nil {
 		return err
 	}
 	if err := saved.check(); err != nil {
@@ -70,19 +70,21 @@ func (p savedPlan) check() error {
 	return p.Plan.Check()
 }
 
-// read decodes a note. One that is missing or unreadable leaves the zero value, since plans can be made again.
-func (s *Service) read(ctx context.Context, name string, into any) error {
-	text, err := s.cfg.Store.Note(ctx, name)
+// readNote decodes a note. One that is missing or unreadable gives the zero value, since plans can be made again.
+func readNote[T any](ctx context.Context, cfg Config, name string) (T, error) {
+	var note, zero T
+	text, err := cfg.Store.Note(ctx, name)
 	if errors.Is(err, store.ErrNotFound) {
-		return nil
+		return zero, nil
 	}
 	if err != nil {
-		return err
+		return zero, err
 	}
-	if err := json.Unmarshal([]byte(text), into); err != nil {
-		s.cfg.Warn(time.Now(), "note "+name, "", "the saved plan of trees cannot be used; planning anew", "err", err)
+	if err := json.Unmarshal([]byte(text), &note); err != nil { // which may have filled the other fields
+		cfg.Warn(time.Now(), "note "+name, "", "the saved plan of trees cannot be used; planning anew", "err", err)
+		return zero, nil
 	}
-	return nil
+	return note, nil
 }
 
 // save stores a plan, nil = none, and then puts it in force.

@@ -32,8 +32,9 @@ type Config struct {
 // Service makes, saves and hands out plans.
 type Service struct {
 	cfg       Config
-	sightings chan map[string]*Sighting // the latest that are not planned yet; holds one
-	handout   atomic.Pointer[handout]   // nil = the store has not been read yet
+	sightings chan map[string]*Sighting            // the latest that are not planned yet; holds one
+	handout   atomic.Pointer[handout]              // nil = the store has not been read yet
+	planned   atomic.Pointer[map[string]*Sighting] // the latest that this instance has planned; nil = none
 	status    atomic.Pointer[apitypes.Trees]
 	issued    atomic.Uint64
 
@@ -110,6 +111,7 @@ func (s *Service) plan(ctx context.Context, now time.Time, all map[string]*Sight
 	if !survey.File.CheapestTrees {
 		return nil
 	}
+	s.planned.Store(&all)
 	var streams []treeplan.Stream
 	for _, sighting := range all {
 		if stream, skipped := sighting.stream(survey); skipped == "" {

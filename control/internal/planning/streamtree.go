@@ -7,6 +7,7 @@ import (
 	"github.com/moqmesh/moqmesh/control/internal/store"
 	"github.com/moqmesh/moqmesh/internal/controlapi/apitypes"
 	"github.com/moqmesh/moqmesh/internal/controlapi/tokenid"
+	"github.com/moqmesh/moqmesh/internal/fleet"
 	"github.com/moqmesh/moqmesh/internal/treeplan"
 )
 
@@ -18,9 +19,7 @@ func (s *Service) TreeOf(now time.Time, r store.Route) apitypes.StreamTree {
 	}
 	survey := s.cfg.Tracker.Survey(now)
 	sighting := s.sight(r)
-	if plan != nil { // only the instance that plans knows where the publisher sends
-		sighting.Sender = survey.File.OriginOf(plan.Streams[r.Scope+"/"+r.Namespace].Source)
-	}
+	sighting.Sender = s.senderOf(r, plan, survey.File)
 	stream, skipped := sighting.stream(survey)
 	f := survey.File
 	v := apitypes.StreamTree{Stream: r.Stream, Source: stream.Source, Skipped: skipped, Currency: f.Currency, Links: []apitypes.TreeLink{}}
@@ -43,6 +42,18 @@ func (s *Service) TreeOf(now time.Time, r store.Route) apitypes.StreamTree {
 		v.FromHome = round(v.FromHome + f.RegionPrice(hop.From, hop.To))
 	}
 	return v
+}
+
+// senderOf returns the relay to which the publisher of a stream sends; "" = unknown. Only the instance that plans measures
+// that. The others go by the source of the stream's own tree.
+func (s *Service) senderOf(r store.Route, plan *treeplan.Plan, f *fleet.File) string {
+	if all := s.planned.Load(); all != nil && s.cfg.Watch.Held() && (*all)[r.Stream] != nil {
+		return (*all)[r.Stream].Sender
+	}
+	if plan == nil {
+		return ""
+	}
+	return f.OriginOf(plan.Streams[r.Scope+"/"+r.Namespace].Source)
 }
 
 func (s *Service) sight(r store.Route) *Sighting {
