@@ -8,6 +8,7 @@ import (
 	"github.com/moqmesh/moqmesh/control/internal/access"
 	"github.com/moqmesh/moqmesh/control/internal/agentdocs"
 	"github.com/moqmesh/moqmesh/control/internal/store"
+	"github.com/moqmesh/moqmesh/control/internal/tracker"
 	"github.com/moqmesh/moqmesh/control/selection"
 	"github.com/moqmesh/moqmesh/internal/controlapi/tokenid"
 	"github.com/moqmesh/moqmesh/internal/replay"
@@ -114,7 +115,7 @@ func (s viewerAPI) describe(at selection.Viewer, t store.Token, v store.Stream, 
 	if err != nil {
 		return nil, err
 	}
-	offer := s.tracker.Offer(at, v.ID, fresh)
+	offer := s.tracker.Offer(at, tracker.Viewing{Stream: v.ID, Path: v.Scope + "/" + v.Namespace, Region: v.Region, Token: t.ID}, fresh)
 	return &seated{Status: http.StatusOK, Body: Descriptor{
 		Stream: v.ID, Broadcast: v.Namespace, Token: signed, TokenID: t.ID, ExpiresAt: t.Expires.Unix(), EndsAt: unixOrZero(tokenid.End(t.ID)),
 		Relays: offer.In(v.Scope), Ahead: offer.Ahead, RelayCertSHA256: s.pins.Of(offer.Relays...), Degraded: offer.Degraded, Steering: offer.Steering,

@@ -81,7 +81,7 @@ func (s *offers) Offer(now time.Time) selection.Offer {
 	if s.file.Selection == Measured {
 		regions = s.speeds.Reachable(now, regions)
 	}
-	return s.steer(selection.Regions(regions, s.file.PerRegion))
+	return s.steer(selection.Regions(regions, s.file.PerRegion), nil)
 }
 
 // OfferTo returns the list for a viewer by the selection rule of the file.
@@ -90,7 +90,12 @@ func (s *offers) OfferTo(now time.Time, v selection.Viewer) selection.Offer {
 }
 
 // OfferStream is OfferTo for a viewer of the stream with an id; "" = unknown.
-func (s *offers) OfferStream(now time.Time, v selection.Viewer, stream string) (offer selection.Offer) {
+func (s *offers) OfferStream(now time.Time, v selection.Viewer, stream string) selection.Offer {
+	return s.OfferFor(now, v, stream, nil)
+}
+
+// OfferFor is OfferStream with prices that include the copies which the stream would need. With a nil demand they do not.
+func (s *offers) OfferFor(now time.Time, v selection.Viewer, stream string, d *Demand) (offer selection.Offer) {
 	regions := s.Regions()
 	gathers := s.file.Affinity && stream != ""
 	if gathers {
@@ -109,7 +114,7 @@ func (s *offers) OfferStream(now time.Time, v selection.Viewer, stream string) (
 	if gathers {
 		offer.Stream = stream
 	}
-	return s.steer(offer)
+	return s.steer(offer, d)
 }
 
 // Metro returns the metro in the file that is nearest to a place; "" if there are none.

@@ -57,6 +57,7 @@ type topology struct {
 
 	lastPlan   *treeplan.Plan            // see plan
 	roundTrips map[[2]string]measurement // by pair of origins
+	routes     routeCache
 }
 
 // offers is the part that chooses edges for viewers.

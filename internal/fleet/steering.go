@@ -59,17 +59,15 @@ func (s *topology) quote(r *region) quote {
 }
 
 // steer orders an offer by price if the file has a latency budget, and tells players when its order matters.
-func (s *topology) steer(offer selection.Offer) selection.Offer {
+// d is nil if the stream is unknown.
+func (s *topology) steer(offer selection.Offer, d *Demand) selection.Offer {
 	if offer.Degraded || !s.file.Affinity && s.file.LatencyBudget == 0 {
 		return offer
 	}
 	if offer.Steering = (&selection.Steering{BudgetMs: s.file.LatencyBudget.Milliseconds()}); s.file.LatencyBudget == 0 {
 		return offer
 	}
-	prices, list := make(map[string]float64, len(s.regions)), offer.Relays
-	for _, r := range s.regions {
-		prices[r.ID] = s.quote(r).price
-	}
+	prices, list := s.pricesFor(d), offer.Relays
 	slices.SortStableFunc(list, func(a, b selection.Relay) int { return cmp.Compare(prices[a.Region], prices[b.Region]) })
 	for i := 1; i < len(list); i++ {
 		if list[i].Tier = list[i-1].Tier; prices[list[i].Region] > prices[list[i-1].Region] {
@@ -77,6 +75,22 @@ func (s *topology) steer(offer selection.Offer) selection.Offer {
 		}
 	}
 	return offer
+}
+
+// pricesFor returns the price of a gigabyte to the next viewer of a stream, by region.
+func (s *topology) pricesFor(d *Demand) map[string]float64 {
+	prices := make([]float64, len(s.regions))
+	for i, r := range s.regions {
+		prices[i] = s.quote(r).price
+	}
+	if d != nil {
+		s.addCopyShares(prices, *d)
+	}
+	byRegion := make(map[string]float64, len(prices))
+	for i, r := range s.regions {
+		byRegion[r.ID] = prices[i]
+	}
+	return byRegion
 }
 
 // priceOrder lists the regions in the order of their prices, each with the reason; nil if prices do not steer.

@@ -56,6 +56,7 @@ func (t *Tracker) Beat(now time.Time, beat heartbeat.Beat, issued uint64) (out O
 	}
 	t.noteRelayLocked(now, beat.Node, beat.Shortages)
 	out.Reply.Ack, out.Reply.Resync, out.Reply.Close = t.live.Beat(now, beat)
+	t.countViewersLocked(now)
 	out.Behind = t.behindLocked(now, beat)
 	return out, nil
 }

@@ -27,6 +27,7 @@ type Tracker struct {
 	fleet      *fleet.State // nil = no fleet file
 	urls       map[string]string
 	live       *live.Sessions
+	audiences  audiences
 	readers    map[string]readerList // by id of the HLS server
 	cordoned   []string
 	joined     []fleet.Joined

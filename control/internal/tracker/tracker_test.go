@@ -23,7 +23,7 @@ const measuredFleet = `{ "home": "east", "selection": "measured", "metros": { "n
 func TestChecksWhileFrozen(t *testing.T) {
 	tr := open(t, measuredFleet)
 	offered := func() bool {
-		return slices.ContainsFunc(tr.Offer(selection.Viewer{}, "", false).Relays, func(r selection.Relay) bool { return r.ID == "east-edge1" })
+		return slices.ContainsFunc(tr.Offer(selection.Viewer{}, Viewing{}, false).Relays, func(r selection.Relay) bool { return r.ID == "east-edge1" })
 	}
 	for _, node := range []string{"east-origin", "east-edge1", "east-edge2"} {
 		if _, err := tr.Beat(time.Now(), heartbeat.Beat{Node: node, RelayOK: true}, 0); err != nil {

@@ -15,17 +15,29 @@ func (t *Tracker) Has(node string) bool {
 	return t.fleet != nil && t.urls[node] != ""
 }
 
+// Viewing is what a viewer is about to watch.
+type Viewing struct {
+	Stream string // its id
+	Path   string // of its broadcast, with the scope
+	Region string // that it names for its publisher; "" = none
+	Token  string // the id of the viewer's token
+}
+
 // Offer returns the relays for a viewer of a stream. A fresh viewer counts as load there.
-func (t *Tracker) Offer(v selection.Viewer, stream string, fresh bool) selection.Offer {
+func (t *Tracker) Offer(v selection.Viewer, w Viewing, fresh bool) selection.Offer {
 	t.mu.Lock()
 	defer t.mu.Unlock()
 	if t.fleet == nil {
 		return t.standalone
 	}
 	now := time.Now()
-	offer := t.fleet.OfferStream(now, v, stream)
-	if fresh {
-		t.fleet.Seated(now, offer)
+	offer := t.fleet.OfferFor(now, v, w.Stream, &fleet.Demand{Path: w.Path, Region: w.Region, Viewers: t.audiences.viewers[w.Stream]})
+	if !fresh {
+		return offer
+	}
+	t.fleet.Seated(now, offer)
+	if t.steersByPrice() && len(offer.Relays) > 0 {
+		t.audiences.expect(now, w.Token, offer.Relays[0].ID)
 	}
 	return offer
 }
