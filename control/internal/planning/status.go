@@ -25,7 +25,27 @@ func (s *Service) Status() *apitypes.Trees {
 	if budget := s.cfg.Tracker.Fleet().TreeBudget; budget != treeplan.NoBudget {
 		status.BudgetMs = new(budget.Milliseconds())
 	}
+	if h := s.handout.Load(); h != nil && h.plan != nil { // they are not saved with the status, which is read often
+		status.RoundTripsMs = roundTripsOf(h.plan)
+	}
 	return &status
+}
+
+// roundTripsOf returns the round trips that a plan knows, in milliseconds.
+func roundTripsOf(p *treeplan.Plan) map[string]map[string]float64 {
+	all := make(map[string]map[string]float64)
+	for from, roundTrips := range p.RoundTrips {
+		row := make(map[string]float64)
+		for to, roundTrip := range roundTrips[:from] {
+			if roundTrip > 0 {
+				row[p.Regions[to]] = round(float64(roundTrip) / float64(time.Millisecond))
+			}
+		}
+		if len(row) > 0 {
+			all[p.Regions[from]] = row
+		}
+	}
+	return all
 }
 
 func statusOf(v fleet.Survey, p *treeplan.Plan, b treeplan.Bill) apitypes.Trees {

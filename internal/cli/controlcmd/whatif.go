@@ -20,11 +20,11 @@ import (
 
 const whatIfAbout = `Runs the routing tables of a fleet in memory, makes a change, and says who is cut off,
 which links gain how much, and what it costs. The real fleet is not touched. Changes
-can be repeated and combined. It also says what affinity, steering by price and near
-origins would each save after the change.
+can be repeated and combined. It also says what affinity, steering by price, near
+origins and cheapest trees would each save after the change.
 
 With an operator's key, the load is the present one, from the control API. Without a
-key, or with --streams, --mbps or --viewers, every edge has the same load.
+key, or with --streams, --mbps, --viewers or --watched-in, the load is an assumed one.
 `
 
 // whatIf is the command line of "moqmesh what-if".
@@ -35,6 +35,7 @@ type whatIf struct {
 	mbps             float64
 	question         whatif.Question
 	lostRegions      []string
+	watchedIn        []string
 	edits            []func(*whatif.Draft) error
 }
 
@@ -45,6 +46,7 @@ func newWhatIf() *whatIf {
 	f.IntVar(&c.streams, "streams", 10, "`NUMBER` of streams")
 	f.Float64Var(&c.mbps, "mbps", 5, "`RATE` of each stream in Mbit/s")
 	f.IntVar(&c.viewers, "viewers", 100, "`NUMBER` of viewers at each edge")
+	f.Var(cli.ListFlag(&c.watchedIn, ","), "watched-in", "only the edges of this `REGION` have viewers")
 	f.StringVar(&c.changed, "with", "", "the fleet becomes what this `FILE` says")
 	f.Var(cli.ListFlag(&q.Then.Lost, ","), "lose", "this `RELAY` fails")
 	f.Var(cli.ListFlag(&c.lostRegions, ","), "lose-region", "all relays of this `REGION` fail")
@@ -79,6 +81,7 @@ func newWhatIf() *whatIf {
 		return nil
 	})
 	c.addSteeringFlags()
+	c.addTreesFlag()
 	return c
 }
 
@@ -200,7 +203,7 @@ func (c *whatIf) readFiles(ctx context.Context) error {
 }
 
 func (c *whatIf) statesLoad() bool {
-	return slices.ContainsFunc([]string{"streams", "mbps", "viewers"}, c.flags.Given)
+	return slices.ContainsFunc([]string{"streams", "mbps", "viewers", "watched-in"}, c.flags.Given)
 }
 
 func (c *whatIf) asksAPI() bool {
@@ -234,6 +237,12 @@ func (c *whatIf) load(ctx context.Context) (string, error) {
 	q := &c.question
 	q.Load = whatif.EvenLoad(q.File, c.streams, c.mbps, c.viewers)
 	even := fmt.Sprintf("assumed: %d viewers at each edge, %d streams of %g Mbit/s", c.viewers, c.streams, c.mbps)
+	if c.watchedIn != nil {
+		if err := q.Load.WatchOnlyIn(q.File, c.watchedIn); err != nil {
+			return "", c.flags.UsageErrorf("%w", err)
+		}
+		even += ", watched only in " + strings.Join(c.watchedIn, ", ")
+	}
 	if !c.asksAPI() {
 		return even, nil
 	}
@@ -245,9 +254,9 @@ func (c *whatIf) load(ctx context.Context) (string, error) {
 	if err != nil {
 		return "", err
 	}
-	stated := q.Steering.RoundTrips
-	q.Steering.RoundTrips = whatif.RoundTrips(v)
-	maps.Copy(q.Steering.RoundTrips, stated)
+	stated := q.RoundTrips
+	q.RoundTrips = whatif.RoundTrips(v)
+	maps.Copy(q.RoundTrips, stated)
 	present, trouble, flows := whatif.Present(v)
 	switch q.Now = trouble; {
 	case c.statesLoad():

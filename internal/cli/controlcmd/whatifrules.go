@@ -18,12 +18,12 @@ import (
 // addSteeringFlags adds the flags for what the rules of steering depend on.
 func (c *whatIf) addSteeringFlags() {
 	q := &c.question
-	q.Publishers, q.Steering = make(map[string]float64), &whatif.Steering{RoundTrips: make(map[[2]string]time.Duration)}
+	q.Publishers, q.RoundTrips, q.WithRules = make(map[string]float64), make(map[[2]string]time.Duration), true
 	c.change("publishers", "REGION=PERCENT", "streams that are published in a region, for near origins", func(v []string) (err error) {
 		q.Publishers[v[0]], err = parsePercent(v[1])
 		return err
 	})
-	c.change("rtt", "REGION,REGION=MS", "the round trip between two regions, for steering by price", func(v []string) error {
+	c.change("rtt", "REGION,REGION=MS", "the round trip between two regions, for trees and steering by price", func(v []string) error {
 		ms, err := strconv.ParseUint(v[2], 10, 16)
 		if err != nil {
 			return errors.New("want a whole number of milliseconds")
@@ -31,13 +31,18 @@ func (c *whatIf) addSteeringFlags() {
 		if v[0] == v[1] {
 			return errors.New("want two different regions")
 		}
-		q.Steering.RoundTrips[whatif.Pair(v[0], v[1])] = time.Duration(ms) * time.Millisecond
+		roundTrip := max(time.Duration(ms)*time.Millisecond, time.Microsecond) // 0 would mean that it is unknown
+		q.RoundTrips[fleet.Pair(v[0], v[1])] = roundTrip
+		c.edits = append(c.edits, func(d *whatif.Draft) error {
+			d.ReplaceRoundTrip(v[0], v[1], float64(roundTrip)/float64(time.Millisecond))
+			return nil
+		})
 		return nil
 	})
 }
 
 func (c *whatIf) checkRoundTrips() error {
-	for pair := range c.question.Steering.RoundTrips {
+	for pair := range c.question.RoundTrips {
 		for _, id := range pair {
 			if !slices.ContainsFunc(c.question.Changed.Regions, func(r fleet.Region) bool { return r.ID == id }) {
 				return c.flags.UsageErrorf("the fleet has no region %q", id)
@@ -63,8 +68,9 @@ func (p prediction) ruleLines() []string {
 	return slices.Concat(
 		[]string{"", "Estimates for each rule of steering alone, after the change:"},
 		p.rule("Affinity", r.Affinity.Rule, affinityLines(r.Affinity)),
-		p.rule("Steering by price", r.Prices.Rule, priceLines(r.Prices)),
+		p.rule("Steering by price", r.Prices.Rule, priceLines(r.Prices, p.Currency)),
 		p.rule("Publishing at near origins", r.NearOrigins.Rule, nearOriginLines(r.NearOrigins)),
+		p.rule("Cheapest trees", r.CheapestTrees.Rule, treeLines(r.CheapestTrees, p.Currency)),
 	)
 }
 
@@ -101,7 +107,7 @@ func affinityLines(a whatif.Affinity) []string {
 	return []string{copies, effectLine("Copies of each stream", a.PerStream), effectLine("Mbit/s to edges", a.Mbps)}
 }
 
-func priceLines(p whatif.Prices) []string {
+func priceLines(p whatif.Prices, currency string) []string {
 	lines := []string{fmt.Sprintf("Order of regions, with a budget of %d ms: %s", p.BudgetMs, strings.Join(p.FirstOrder, ", "))}
 	if !slices.Equal(p.Order, p.FirstOrder) {
 		lines = append(lines, "Once all viewers have come: "+strings.Join(p.Order, ", "))
@@ -110,6 +116,9 @@ func priceLines(p whatif.Prices) []string {
 		if e := p.Mbps[id]; math.Abs(e.On-e.Off) > 1e-3 {
 			lines = append(lines, effectLine("Mbit/s from "+id+" to viewers", e))
 		}
+	}
+	if p.Links.On != p.Links.Off {
+		lines = append(lines, fmt.Sprintf("Copies for these viewers, in %s a day: %.2f without, %.2f with", currency, p.Links.Off, p.Links.On))
 	}
 	var moves []string
 	for _, m := range p.Assumed {

@@ -21,7 +21,7 @@ type Answer struct {
 	PerDay     Change[float64]            `json:"cost_per_day"`
 	// Restless: routes were still changing when the simulation ended.
 	Restless bool `json:"restless,omitempty"`
-	// Rules is nil unless the question has Steering.
+	// Rules is nil unless the question has WithRules.
 	Rules *Rules `json:"rules,omitempty"`
 }
 

@@ -24,9 +24,10 @@ type Question struct {
 	// Publishers has the share of the streams that is published in each region; the rest is at home. Empty = they are spread
 	// like the viewers. It matters only with near origins.
 	Publishers map[string]float64
-	Steering   *Steering // nil = the answer has no Rules
+	WithRules  bool // the answer is to have Rules
 
-	// RoundTrips has measurements between regions for the planner of trees, by [fleet.Pair]. Those in the file come first.
+	// RoundTrips has those between regions, by [fleet.Pair]; the ones in the file come first. They bound planned trees, and
+	// are taken as how much further away one region is for the viewers of the other.
 	RoundTrips map[[2]string]time.Duration
 
 	// HopIDs has the hop ids of all relays and of the [Publishers]; nil = any. Together with the names of streams they
@@ -83,8 +84,10 @@ func (q Question) answer(changed *fleet.File, streams []Stream, was, will audien
 	}
 	after := observe(changed)
 	a := compare(before, after)
-	if q.Steering != nil {
-		a.Rules = &Rules{after.affinity(q.Load), after.prices(*q.Steering), after.nearOrigins(streams, observe)}
+	if q.WithRules {
+		a.Rules = &Rules{Affinity: after.affinity(q.Load), Prices: after.prices(streams, q.RoundTrips)}
+		a.Rules.CheapestTrees = after.cheapestTrees(m, observe)
+		a.Rules.NearOrigins = after.nearOrigins(streams, observe)
 	}
 	a.Restless = restless
 	return a
@@ -97,6 +100,7 @@ type outcome struct {
 	flows     map[[2]string]float64 // Mbit/s by sender and receiver; the sender can be Publishers
 	viewers   map[string]float64    // Mbit/s by region
 	displaced []Displaced
+	audience  audience
 
 	local, remote float64 // see NearOrigins
 }
@@ -107,7 +111,7 @@ func (m *mesh) observe(before *fleet.File, n network, a audience) outcome {
 		n = n.planned(m.plan)
 	}
 	m.become(n)
-	o := outcome{network: n, ways: make(map[string][]string), flows: make(map[[2]string]float64), viewers: make(map[string]float64)}
+	o := outcome{network: n, audience: a, ways: make(map[string][]string), flows: make(map[[2]string]float64), viewers: make(map[string]float64)}
 	o.displaced = a.rehouse(before, n, m.serves)
 	if n.file.CheapestTrees {
 		o.network = n.planned(m.forecast(n, a, n.file.TreeBudget).plan)

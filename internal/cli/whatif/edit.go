@@ -88,6 +88,19 @@ func (d *Draft) SetViewerPrice(region, price string) {
 	d.at("prices_per_gb", "from", region)["viewers"] = price
 }
 
+// SetTrees sets cheapest_trees to a boolean or an object.
+func (d *Draft) SetTrees(setting any) { d.root["cheapest_trees"] = setting }
+
+// ReplaceRoundTrip changes the round trip between two regions if the file states one.
+func (d *Draft) ReplaceRoundTrip(a, b string, ms float64) {
+	stated, _ := d.root["round_trips_ms"].(object)
+	for from, to := range map[string]string{a: b, b: a} {
+		if row, _ := stated[from].(object); row[to] != nil {
+			row[to] = ms
+		}
+	}
+}
+
 // File returns the changed file. Its errors have no line numbers, as nobody has seen its text.
 func (d *Draft) File() (*fleet.File, error) {
 	doc, err := json.Marshal(d.root)

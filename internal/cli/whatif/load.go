@@ -2,6 +2,7 @@ package whatif
 
 import (
 	"fmt"
+	"maps"
 	"slices"
 
 	"github.com/moqmesh/moqmesh/internal/fleet"
@@ -65,6 +66,21 @@ func EvenLoad(f *fleet.File, streams int, mbps float64, viewers int) Load {
 		}
 	}
 	return l
+}
+
+// WatchOnlyIn removes the viewers of all regions but some.
+func (l *Load) WatchOnlyIn(f *fleet.File, regions []string) error {
+	for _, id := range regions {
+		if f.IsTransit(id) {
+			return fmt.Errorf("%s is a transit region, which serves no viewers", id)
+		}
+		if f.OriginOf(id) == "" {
+			return fmt.Errorf("the fleet has no region %q", id)
+		}
+	}
+	maps.DeleteFunc(l.Edges, func(id string, _ EdgeLoad) bool { return !slices.Contains(regions, f.RegionOf(id)) })
+	maps.DeleteFunc(l.Audiences, func(id string, _ Audiences) bool { return !slices.Contains(regions, id) })
+	return nil
 }
 
 // take returns what an edge pulls of each stream to get a rate, out of the first Mbit/s of all streams. It begins at one

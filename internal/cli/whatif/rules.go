@@ -1,21 +1,13 @@
 package whatif
 
-import (
-	"math"
-	"time"
-)
-
-// Steering has what the rules of steering depend on, and a fleet file does not say.
-type Steering struct {
-	// RoundTrips is how much further away one region is for the viewers of another, by [Pair].
-	RoundTrips map[[2]string]time.Duration
-}
+import "math"
 
 // Rules is what each rule of steering does to the fleet after the change. Each is compared alone, so savings do not add up.
 type Rules struct {
-	Affinity    Affinity    `json:"affinity"`
-	Prices      Prices      `json:"prices"`
-	NearOrigins NearOrigins `json:"near_origins"`
+	Affinity      Affinity      `json:"affinity"`
+	Prices        Prices        `json:"prices"`
+	NearOrigins   NearOrigins   `json:"near_origins"`
+	CheapestTrees CheapestTrees `json:"cheapest_trees"`
 }
 
 // Rule is what all rules have.

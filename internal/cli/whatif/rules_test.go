@@ -18,7 +18,7 @@ func TestAffinitySavesCopies(t *testing.T) {
 		lost             []string
 		off, on          float64
 	}{{50, 50, nil, 2.73, 1}, {1e6, 1e6, nil, 2.73, 1}, {1, 1e6, nil, 4, 4}, {1000, 1, nil, 1, 1}, {50, 50, []string{"e0-0", "e0-1", "e0-2"}, 1, 1}} {
-		a := ask(t, Question{File: f, Load: EvenLoad(f, c.streams, 5, c.viewers), Then: Trouble{Lost: c.lost}, Steering: &Steering{}}).Rules.Affinity
+		a := ask(t, Question{File: f, Load: EvenLoad(f, c.streams, 5, c.viewers), Then: Trouble{Lost: c.lost}, WithRules: true}).Rules.Affinity
 		if saved := (a.Copies.Off - a.Copies.On) * 5 * gigabytesPerDay * 0.01; math.Abs(a.PerStream.Off-c.off) > 0.2 || a.PerStream.On != c.on || math.Abs(a.Saving-saved) > 0.01 {
 			t.Errorf("%v: %+v", c, a)
 		}
@@ -43,9 +43,9 @@ func TestPricesMoveViewers(t *testing.T) {
 	} {
 		f := fleetOf(t, 3, 1, listPrices)
 		f.Regions[1].Capacity, f.Regions[0].Prepaid = c.capacity, c.prepaid
-		s := &Steering{map[[2]string]time.Duration{Pair("r1", "r0"): c.further * time.Millisecond, Pair("r0", "r2"): time.Second, Pair("r1", "r2"): time.Second}}
-		p := ask(t, Question{File: f, Load: EvenLoad(f, 10, 5, 100), Then: Trouble{Lost: c.lost}, Steering: s}).Rules.Prices
-		saved := (c.cheap - 500) * gigabytesPerDay * 0.07
+		s := map[[2]string]time.Duration{{"r0", "r1"}: c.further * time.Millisecond, {"r0", "r2"}: time.Second, {"r1", "r2"}: time.Second}
+		p := ask(t, Question{File: f, Load: EvenLoad(f, 10, 5, 100), Then: Trouble{Lost: c.lost}, RoundTrips: s, WithRules: true}).Rules.Prices
+		saved := (c.cheap-500)*gigabytesPerDay*0.07 + p.Links.Off - p.Links.On
 		if math.Abs(p.Mbps["r1"].On-c.cheap) > 2 || math.Abs(p.Saving-saved) > 2 || !strings.Contains(fmt.Sprint(p.Order), c.order) || p.Assumed != nil {
 			t.Errorf("%s: %+v", name, p)
 		}
@@ -54,7 +54,7 @@ func TestPricesMoveViewers(t *testing.T) {
 
 func TestStreamsStartAtNearOrigins(t *testing.T) {
 	off, on := fleetOf(t, 3, 1, listPrices), fleetOf(t, 3, 1, listPrices+`, "near_origins": true`)
-	q := Question{File: off, Changed: on, Load: EvenLoad(off, 10, 5, 100), Publishers: map[string]float64{"r1": 0.4}, Steering: &Steering{}}
+	q := Question{File: off, Changed: on, Load: EvenLoad(off, 10, 5, 100), Publishers: map[string]float64{"r1": 0.4}, WithRules: true}
 	a := ask(t, q)
 	if got := fmt.Sprint(a.Publishers, rates(a)["o1>o0"], rates(a)["o0>o1"]); got != "map[o0:{50 30} o1:{0 20} o2:{0 0}] {0 20} {50 30}" {
 		t.Errorf("turned on: %s", got)

@@ -10,6 +10,8 @@ type Trees struct {
 	Streams  int        `json:"streams" doc:"that cross between regions"`
 	OwnTrees int        `json:"own_trees" doc:"streams that do not follow the default tree of their source"`
 	Warnings []string   `json:"warnings,omitempty" doc:"what keeps the plan from being cheaper, or from keeping a capacity"`
+
+	RoundTripsMs map[string]map[string]float64 `json:"round_trips_ms,omitempty" doc:"between regions, as the plan assumes them; each known pair once, in the form of the fleet file"`
 }
 
 // LinkCosts compares what the links between regions cost with what they could.
