@@ -47,12 +47,16 @@ func (a *audiences) recount(now time.Time, sessions *live.Sessions) {
 		return
 	}
 	a.viewers, a.counted = make(map[string]map[string]int, len(a.viewers)), now
+	maps.DeleteFunc(a.arriving, func(_ string, sent arrival) bool { return now.Sub(sent.at) >= arrivalTime })
 	sessions.Each(func(id string, nodes []string) {
+		if _, isNew := a.arriving[id]; isNew && len(nodes) > 1 { // over WebSockets, a player times relays with its token
+			return
+		}
+		delete(a.arriving, id)
 		for _, node := range nodes {
 			a.add(id, node)
 		}
 	})
-	maps.DeleteFunc(a.arriving, func(id string, sent arrival) bool { return sessions.Live(id) || now.Sub(sent.at) >= arrivalTime })
 	for id, sent := range a.arriving {
 		a.add(id, sent.node)
 	}

@@ -114,3 +114,15 @@ func TestPublishersAndAbsentViewersPayForNoCopy(t *testing.T) {
 		}
 	})
 }
+
+func TestTimingARelayIsNotWatchingThere(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		f := newSteeredFleet(t)
+		f.join(1)
+		f.sessions["west"] = f.sessions["east"]
+		f.heartbeats()
+		if got := f.join(1); got != "east" {
+			t.Errorf("the second viewer goes to %s, want east", got)
+		}
+	})
+}
