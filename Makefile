@@ -18,7 +18,7 @@ help:
 up: quick ## a complete streaming service on this machine; ARGS go to "moqmesh up"
 	@bin/moqmesh up $(ARGS)
 
-demo: quick ## a fleet of two regions and a page that watches it; LISTEN=0.0.0.0 lets phones in your network watch, too
+demo: quick ## a fleet of two regions and a hub, and a page that watches it; LISTEN=0.0.0.0 lets phones in your network watch, too
 	@bin/moqmesh demo $(if $(LISTEN),--listen '$(LISTEN)')
 
 build: $(QUIC) ## programs for this machine, optimised with the relay's profile, into bin/

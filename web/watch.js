@@ -3,6 +3,7 @@
 
 import { clock } from "./chooser/clock.js";
 import { MeshView } from "./demo/mesh.js";
+import { PriceView } from "./demo/price.js";
 import { Pauses } from "./demo/route.js";
 import { showBitrate, showLatency } from "./meter.js";
 import { Reach } from "./reach.js";
@@ -82,19 +83,22 @@ function refresh({ stats, state }, kills) {
   $("kill").hidden = !kills || !stats.playing || id === "";
 }
 
-/** Kills a relay or cuts a link, and counts pauses anew. @param {string} path */
+/** Kills a relay, cuts a link or sets the price, and counts pauses anew. @param {string} path */
 function strike(path) {
   pauses.longest = 0;
   $("since").textContent = "Longest pause since your click";
-  fetch(path, { method: "POST" }).catch(() => {});
+  return fetch(path, { method: "POST" }).catch(() => {});
 }
 
 /** Keeps the drawing of the mesh up to date. @param {import("./moq-player.js").MoqPlayer} player */
 async function showMesh(player) {
   const view = new MeshView($("drawing"), strike);
+  const price = new PriceView($("price"), strike);
   for (;;) {
     const mesh = document.hidden ? null : await fetch("mesh.json", { signal: AbortSignal.timeout(3000) }).then((answer) => answer.json()).catch(() => null);
-    const route = mesh ? view.show(mesh, player.stats.transport ? id : "") : [];
+    const routes = mesh ? view.show(mesh, player.stats.transport ? id : "") : [];
+    const [route = []] = routes;
+    if (mesh) price.show(mesh, routes);
     const text = route[0] === "publisher" ? route.slice(1, -1).join(" → ") : "No route";
     if ($("route").textContent !== text) $("route").textContent = text;
     if (mesh) $("mesh").hidden = false;

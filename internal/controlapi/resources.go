@@ -115,6 +115,13 @@ func (r StreamResource) PublisherToken(ctx context.Context, fields Fields) (apit
 	return call[apitypes.PublisherAnswerBody](ctx, r.api, http.MethodPost, "/v1/tokens/publisher", fields)
 }
 
+// ViewerToken seats a viewer and returns its token; "" = the viewer has to wait. It adds the stream to fields.
+func (r StreamResource) ViewerToken(ctx context.Context, fields Fields) (string, error) {
+	fields["stream"] = r.id
+	seat, _, err := call[struct{ Token string }](ctx, r.api, http.MethodPost, "/v1/tokens/viewer", fields)
+	return seat.Token, err
+}
+
 // KickViewers closes the tokens of all its viewers.
 func (r StreamResource) KickViewers(ctx context.Context) error {
 	return r.api.do(ctx, http.MethodDelete, r.path+"/viewers")

@@ -26,6 +26,7 @@ type Mesh struct {
 	Relays    []Relay
 	Wires     []*Wire
 	CutFor    time.Duration // how long a link stays cut
+	Tariff    *Tariff       // nil = the links have no prices
 
 	mu     sync.Mutex // held during a look, and guards what follows
 	looked time.Time
@@ -34,10 +35,12 @@ type Mesh struct {
 
 // Relay is a relay of a Mesh.
 type Relay struct {
-	ID     string `json:"id"`
-	Region string `json:"region"`
-	Edge   bool   `json:"edge"`
-	Routes string `json:"-"` // URL of its /routes
+	ID      string `json:"id"`
+	Region  string `json:"region"`
+	Edge    bool   `json:"edge"`
+	Transit bool   `json:"transit,omitempty"` // it only passes streams on
+	Viewer  bool   `json:"viewer,omitempty"`  // the demo's own viewer watches there
+	Routes  string `json:"-"`                 // URL of its /routes
 }
 
 // Wire is a link between two relays. It runs through a proxy, so that the page can cut it.
@@ -51,6 +54,7 @@ type Wire struct {
 type meshState struct {
 	Relays []relayState `json:"relays"`
 	Links  []linkState  `json:"links"`
+	Price  *priceState  `json:"price,omitempty"`
 }
 
 type relayState struct {
@@ -64,7 +68,8 @@ type linkState struct {
 	To    string `json:"to"`
 	Spare bool   `json:"spare"`
 	Cut   bool   `json:"cut"`
-	Up    bool   `json:"up"` // it has a session
+	Up    bool   `json:"up"`              // it has a session
+	Cents int    `json:"cents,omitempty"` // price of a gigabyte
 }
 
 func (m *Mesh) serveState(w http.ResponseWriter, r *http.Request) {
@@ -103,6 +108,9 @@ func (m *Mesh) look(ctx context.Context) (s meshState) {
 		peer, there := of[w.To]
 		up := there && slices.ContainsFunc(of[w.From].Links, func(l topology.Link) bool { return l.Up() && l.HopID == peer.OriginID })
 		s.Links = append(s.Links, linkState{From: w.From, To: w.To, Spare: w.Spare, Cut: w.Down.IsCut(), Up: up})
+	}
+	if m.Tariff != nil {
+		m.Tariff.addPrices(&s)
 	}
 	return s
 }

@@ -92,6 +92,9 @@ func (p Page) Handler() (http.Handler, error) {
 	if p.Mesh != nil {
 		mux.Handle("GET /mesh.json", own(http.HandlerFunc(p.Mesh.serveState)))
 		mux.Handle("POST /cut/{from}/{to}", http.NewCrossOriginProtection().Handler(http.HandlerFunc(p.Mesh.serveCut)))
+		if p.Mesh.Tariff != nil {
+			mux.Handle("POST /price/{cents}", http.NewCrossOriginProtection().Handler(http.HandlerFunc(p.Mesh.Tariff.servePrice)))
+		}
 	}
 	mux.Handle("/", own(http.FileServerFS(web.Files)))
 	for path, raw := range p.Behind {

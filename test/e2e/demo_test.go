@@ -26,8 +26,8 @@ import (
 )
 
 // TestDemo runs the README's first command and watches its page: the picture moves, and the
-// figures are figures. A camera published there is seen. Without WebTransport it moves, too. When the origin hangs
-// the drawing shows another route, when the relay in use is killed the picture comes from the other region, and when the publisher hangs the page says so.
+// figures are figures. A camera published there is seen. Without WebTransport it moves, too. A higher price
+// moves the film to the hub. When the origin hangs the drawing shows another route, when the relay in use is killed the picture comes from the other region, and when the publisher hangs the page says so.
 //
 // The test runs alone: it expects the player to stay at its first relay, which it may leave on a busy machine.
 func TestDemo(t *testing.T) {
@@ -73,6 +73,8 @@ func TestDemo(t *testing.T) {
 	p.Evaluate(t, publisher+`.stop()`, nil)
 	rewindDemo(t, p, urls)
 	sendToDemo(t, urls)
+	stream, _ := dragPrice(t, p)
+	operatorSeesHub(t, b, urls, stream)
 	killWatched(t, p, urls.Directory)
 	signalPart(t, urls.Directory, "publisher", syscall.SIGSTOP)
 	p.Says(t, "Waiting for pictures")

@@ -11,9 +11,9 @@ import (
 	"github.com/moqmesh/moqmesh/internal/test/testproc"
 )
 
-// TestDemoMesh cuts the link that brings the film and kills the origin of home, each by a click, and checks the pauses
-// that the page counts. It has to see both before they heal, so it wants an idle machine. The README's picture is the
-// top of its screenshot demo-origin-killed.
+// TestDemoMesh drags the price up and down, cuts the link that brings the film and kills the origin of home, and checks
+// the pauses that the page counts. It has to see both faults before they heal, so it wants an idle machine. The README's
+// picture is the top of its screenshot demo-origin-killed.
 func TestDemoMesh(t *testing.T) {
 	b := testbrowser.Shared(t)
 	demo, urls := startDemo(t, exec.Command(testproc.Program(t, "moqmesh"), "demo", "--json"))
@@ -21,6 +21,12 @@ func TestDemoMesh(t *testing.T) {
 	p.Emulate(t, "light", 1040)
 	p.Become(t, routeShown+`.startsWith("eu-origin →")`)
 	goesOn(t, p)
+	if _, pause := dragPrice(t, p); pause > 1000 {
+		t.Errorf("the video paused for %.0f ms while the tree changed, want 1,000 at most", pause)
+	}
+	p.Press(t, "Home")
+	p.Become(t, directInUse+` && !`+hubInUse+` && `+costShown+`.includes("$0.01 a gigabyte.")`)
+	p.Evaluate(t, `document.activeElement.blur()`, nil)
 	var well string
 	p.Evaluate(t, routeShown, &well)
 	stations := strings.Split(well, " → ")

@@ -1,13 +1,15 @@
 // The way of the demo's film through the mesh, and the pauses that its viewer sees.
 
-/** @typedef {{ id: string, region: string, edge: boolean, up: boolean, from?: string }} Relay */
-/** @typedef {{ from: string, to: string, spare: boolean, cut: boolean, up: boolean }} Link */
-/** @typedef {{ relays: Relay[], links: Link[] }} Mesh */
+/** @typedef {{ id: string, region: string, edge: boolean, transit?: boolean, viewer?: boolean, up: boolean, from?: string }} Relay */
+/** @typedef {{ from: string, to: string, spare: boolean, cut: boolean, up: boolean, cents?: number }} Link */
+/** @typedef {{ between: string[], cents: number, min: number, max: number }} Price */
+/** @typedef {{ relays: Relay[], links: Link[], price?: Price }} Mesh */
 
 /** The stations from the publisher to the viewer of a relay. It begins later if the way is broken.
- * @param {Relay[]} relays @param {string} watched id of the viewer's relay; "" = none @returns {string[]} */
-export function routeTo(relays, watched) {
-  const route = ["you"];
+ * @param {Relay[]} relays @param {string} watched id of the viewer's relay; "" = none
+ * @param {string} viewer the last station @returns {string[]} */
+export function routeTo(relays, watched, viewer = "you") {
+  const route = [viewer];
   for (let id = watched; id !== "" && !route.includes(id);) {
     const relay = relays.find((r) => r.id === id);
     if (id !== "publisher" && !relay?.up) break;

@@ -49,6 +49,9 @@ func (d *demoRun) openStream(ctx context.Context) (id string, err error) {
 	if err := d.write("publisher", plan.Layers{Fixed: publisher}); err != nil {
 		return "", err
 	}
+	if err := d.seatViewer(ctx, &api, film, account.Scope); err != nil {
+		return "", err
+	}
 	camera, err := openPublic(ctx, &api, "camera", false)
 	if err != nil {
 		return "", err

@@ -29,13 +29,14 @@ var Command = cli.Command{Name: "demo", Summary: "run a small fleet on this mach
 
 const demoAbout = `
 Runs a small fleet as processes on this machine: two regions with an origin and an
-edge relay each, an agent beside each relay, the control API, a publisher of a short
-film, and a page that plays it from the nearest edge. It draws the mesh with the route
-of the film: click a relay to kill it, or a link to cut it. An archive records the film,
-so that you can rewind it, and an HLS server serves it. You can publish your camera
-there, too. An ingest takes RTMP from your own encoder, which is transcoded if ffmpeg
-is installed. Configuration files, logs and recordings are in a folder that is deleted
-when you stop the demo with Ctrl-C.
+edge relay each, a hub between them, an agent beside each relay, the control API, a
+publisher of a short film, a viewer in the other region, and a page that plays the film
+from the nearest edge. It draws the mesh with the routes of the film: click a relay to
+kill it or a link to cut it, or drag a price and see the film take the cheapest way.
+An archive records the film, so that you can rewind it, and an HLS server serves it.
+You can publish your camera there, too. An ingest takes RTMP from your own encoder,
+which is transcoded if ffmpeg is installed. Configuration files, logs and recordings
+are in a folder that is deleted when you stop the demo with Ctrl-C.
 
 Only this machine can open the page, unless you set --listen.
 `
@@ -50,13 +51,15 @@ type demoRun struct {
 	host         string         // address of the relays
 	doors        []net.Listener // of the page: for this machine and, if they are let in, for others
 	relays       []*demoRelay
-	api, metrics string // addresses of the control API
+	api, metrics string       // addresses of the control API
+	reportsPort  net.Listener // the proxy through which the agents reach the control API
 	plan         plan.Plan
 	archive, hls plan.Service
 	ingest       plan.Service
 	transcoder   plan.Service
 	encoder      encoderURLs
 	runner       parts.Runner
+	viewer       parts.Part
 	mesh         demo.Mesh
 	camera       *demo.Camera
 	asJSON       bool
@@ -140,7 +143,7 @@ func (d *demoRun) run(ctx context.Context) error {
 
 // serve starts the parts, and serves the page until ctx ends.
 func (d *demoRun) serve(ctx context.Context) error {
-	d.say("Starting a control API, four relays, the media services and a publisher. Their configuration and logs are in\n%s until the end.\n", d.dir)
+	d.say("Starting a control API, five relays, the media services, a publisher and a viewer. Their configuration and logs are in\n%s until the end.\n", d.dir)
 	if err := d.startFleet(ctx); err != nil {
 		return err
 	}
@@ -152,6 +155,11 @@ func (d *demoRun) serve(ctx context.Context) error {
 		return err
 	}
 	if _, err := d.runner.Start(parts.Part{Name: "publisher", File: "publisher", Program: d.self, Command: "demo-publisher"}); err != nil {
+		return err
+	}
+	audience := d.viewerRunner()
+	defer audience.Stop()
+	if _, err := audience.Start(d.viewer); err != nil {
 		return err
 	}
 	d.print()

@@ -24,10 +24,10 @@ type demoRelay struct {
 	kill      chan struct{}
 }
 
-// demoRelays are two regions, an origin and an edge each.
+// demoRelays are two regions, an origin and an edge each, and the hub.
 func demoRelays() []*demoRelay {
 	var all []*demoRelay
-	for _, name := range []string{"eu-origin", "eu-edge", "us-origin", "us-edge"} {
+	for _, name := range []string{"eu-origin", "eu-edge", "us-origin", "us-edge", hub} {
 		region, role, _ := strings.Cut(name, "-")
 		all = append(all, &demoRelay{
 			Relay: plan.Relay{Name: name, ID: name}, region: region, edge: role == "edge", kill: make(chan struct{}),
@@ -35,9 +35,6 @@ func demoRelays() []*demoRelay {
 	}
 	return all
 }
-
-// demoOcean is the price between the two regions.
-const demoOcean = 9
 
 // demoRelayMB is the memory that each relay may use, in MiB: the status page shows how much of it that is.
 const demoRelayMB = 512
@@ -71,7 +68,8 @@ func (d *demoRun) layOut() (err error) {
 	d.plan.API = "http://" + d.api + "/"
 	d.plan.Home = "eu"
 	d.plan.Origins = []string{d.relay("eu-origin").URL, d.relay("us-origin").URL}
-	fleetFile := d.plan.Fleet(d.region("eu"), d.region("us")).With(plan.Values{"link_costs.eu.us": demoOcean})
+	d.mesh.Tariff = d.tariff()
+	fleetFile := d.fleetFile(d.mesh.Tariff.Prices)
 	if err := d.openLinks(fleetFile); err != nil {
 		return err
 	}
@@ -95,6 +93,7 @@ func (d *demoRun) writeRelay(r *demoRelay) error {
 	r.PeersURL = plan.PeersURL("http://"+r.peersPort.Addr().String()+"/", apitypes.NodeToken(meterKey, r.URL))
 	agent := d.plan.Agent(r.Relay).With(plan.Values{
 		"admin.url": "http://" + r.agentPort.Addr().String(), "mem_limit_mb": demoRelayMB,
+		"api.url": []string{"http://" + d.reportsPort.Addr().String() + "/"},
 	})
 	return errors.Join(d.write(r.Name, d.plan.Relay(r.Relay)), d.write(r.Name+"-agent", agent))
 }

@@ -30,7 +30,8 @@ func (d *demoRun) openLinks(fleetFile plan.Layers) error {
 			return err
 		}
 	}
-	return nil
+	d.reportsPort, err = net.Listen("tcp", "127.0.0.1:0")
+	return err
 }
 
 // link opens the wires from a relay to its peers, and the proxies that hide the wires from the control API.
@@ -45,7 +46,9 @@ func (d *demoRun) link(r *demoRelay, peers []fleet.Peer) (err error) {
 		r.wires = append(r.wires, w)
 	}
 	routes := "http://" + r.Internal + "/routes"
-	d.mesh.Relays = append(d.mesh.Relays, demo.Relay{ID: r.Name, Region: r.region, Edge: r.edge, Routes: routes})
+	d.mesh.Relays = append(d.mesh.Relays, demo.Relay{
+		ID: r.Name, Region: r.region, Edge: r.edge, Transit: r.Name == hub, Viewer: r.Name == viewerRelay, Routes: routes,
+	})
 	r.agentPort, err = net.Listen("tcp", "127.0.0.1:0")
 	if err != nil {
 		return err
@@ -59,6 +62,7 @@ func (d *demoRun) runLinks(ctx context.Context, tasks *errgroup.Group) {
 	for _, w := range d.mesh.Wires {
 		tasks.Go(func() error { return w.Run(ctx) })
 	}
+	tasks.Go(func() error { return demo.ServeReports(ctx, d.reportsPort, d.api, d.mesh.Wires) })
 	for _, r := range d.relays {
 		tasks.Go(func() error { return demo.ServeAdmin(ctx, r.agentPort, r.Admin, d.mesh.Wires) })
 		tasks.Go(func() error { return demo.ServePeers(ctx, r.peersPort, d.api, r.wires) })
@@ -69,11 +73,13 @@ func (d *demoRun) closeLinks() {
 	for _, w := range d.mesh.Wires {
 		w.Close()
 	}
+	ports := []net.Listener{d.reportsPort}
 	for _, r := range d.relays {
-		for _, port := range []net.Listener{r.agentPort, r.peersPort} {
-			if port != nil {
-				_ = port.Close() // it may have been served, and closed
-			}
+		ports = append(ports, r.agentPort, r.peersPort)
+	}
+	for _, port := range ports {
+		if port != nil {
+			_ = port.Close() // it may have been served, and closed
 		}
 	}
 }

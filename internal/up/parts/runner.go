@@ -15,10 +15,11 @@ import (
 
 // Part is one process.
 type Part struct {
-	Name    string // in messages
-	File    string // its configuration, log and process id are FILE.toml, FILE.log and FILE.pid
-	Program string // in Runner.Bin, or an absolute path
-	Command string // the argument before the configuration file; "" = none
+	Name    string   // in messages
+	File    string   // its configuration, log and process id are FILE.toml, FILE.log and FILE.pid
+	Program string   // in Runner.Bin, or an absolute path
+	Command string   // the argument before the configuration file; "" = none
+	Args    []string // take the place of Command and the configuration file; nil = they do not
 	Ready   launch.Probe
 	Env     []string
 	Kill    <-chan struct{} // see [launch.Service]
@@ -78,6 +79,9 @@ func (r *Runner) service(p Part) (s launch.Service, err error) {
 		s.Args = []string{p.Command}
 	}
 	s.Args, s.PIDFile = append(s.Args, filepath.Join(r.Dir, p.File+".toml")), filepath.Join(r.Dir, p.File+".pid")
+	if p.Args != nil {
+		s.Args = p.Args
+	}
 	s.Log, err = launch.CreateLog(filepath.Join(r.Logs, p.File+".log"), r.Echo(p))
 	return s, err
 }

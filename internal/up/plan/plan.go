@@ -42,9 +42,10 @@ func (p Plan) Control(c Control) Layers {
 
 // Region describes a region of the fleet file. Without edges, its origin serves the viewers.
 type Region struct {
-	ID     string
-	Origin Relay
-	Edges  []Relay
+	ID      string
+	Origin  Relay
+	Edges   []Relay
+	Transit bool // it has no edges and no viewers, and only passes streams on
 }
 
 // Fleet returns the fleet file.
@@ -58,6 +59,9 @@ func (p Plan) Fleet(regions ...Region) Layers {
 
 func (r Region) fleetEntry() Values {
 	origin := r.Origin.fleetEntry()
+	if r.Transit {
+		return Values{"id": r.ID, "origin": origin, "transit": true}
+	}
 	if len(r.Edges) == 0 {
 		origin["viewers"] = true
 		return Values{"id": r.ID, "origin": origin}
