@@ -118,7 +118,7 @@ func (e *entry) hasUsableRoute() bool {
 func (e *entry) markOutdated() (changed bool) {
 	for i := range e.routes {
 		r := &e.routes[i]
-		outdated := r.contradicted() && !e.followsWitness(r)
+		outdated := r.contradicted() && !e.followsWitness(r) && !e.escapesOutage(r)
 		changed = changed || outdated != r.outdated
 		r.outdated = outdated
 	}
@@ -133,4 +133,24 @@ func (e *entry) followsWitness(r *received) bool {
 	}
 	witness := e.from(r.contradictedBy.peer)
 	return !witness.contradicted() && !e.throughWithdrawn(witness)
+}
+
+// escapesOutage reports whether a contradicted route of a carried name leads to a standby, while all routes that nobody
+// contradicts are down. Its witness may be behind an idle link that has died unnoticed. The answer must not depend on
+// which route serves, or taking this one would hide it again.
+func (e *entry) escapesOutage(r *received) (escapes bool) {
+	if !e.carry.on() || r.trouble() == troubleDown {
+		return false
+	}
+	for i := range e.routes {
+		other := &e.routes[i]
+		if other.refused != Standby || other.contradicted() {
+			continue
+		}
+		if other.trouble() != troubleDown || other.chain.publisher() == r.chain.publisher() {
+			return false
+		}
+		escapes = true
+	}
+	return escapes
 }
