@@ -15,6 +15,8 @@ import (
 const (
 	// followPeriod is how often an instance looks for a plan that another has made.
 	followPeriod = 2 * time.Second
+	// restFactor times the length of a round is the pause after it, so that a large fleet leaves most of a core to other work.
+	restFactor = 3
 	// storeTime limits how long one step may use the store.
 	storeTime = 5 * time.Second
 )
@@ -42,6 +44,7 @@ type Service struct {
 	planner     treeplan.Planner
 	version     string // of the plan in handout; "" = there is none
 	statusSaved time.Time
+	restUntil   time.Time // see restFactor
 }
 
 // New returns a service that knows no plan yet.
@@ -102,8 +105,11 @@ func (s *Service) follow(ctx context.Context) error {
 	return s.Load(ctx)
 }
 
-// plan runs the planner once.
+// plan runs the planner once, unless it has to rest.
 func (s *Service) plan(ctx context.Context, now time.Time, all map[string]*Sighting) error {
+	if now.Before(s.restUntil) {
+		return nil
+	}
 	if err := s.Load(ctx); err != nil { // another instance may have held the watch until now
 		return err
 	}
@@ -118,9 +124,11 @@ func (s *Service) plan(ctx context.Context, now time.Time, all map[string]*Sight
 			streams = append(streams, stream)
 		}
 	}
+	began := time.Now()
 	next := s.planner.Next(now, inForce, survey.Network(), streams)
-	took := time.Since(now)
-	if err := s.save(ctx, now, next, statusOf(survey, next, s.planner.Bill(next, streams))); err != nil {
+	status, took := statusOf(survey, next, s.planner.Bill(next, streams)), time.Since(began)
+	s.restUntil = time.Now().Add(restFactor * took)
+	if err := s.save(ctx, now, next, status); err != nil {
 		return err
 	}
 	if next != inForce {
