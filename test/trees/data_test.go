@@ -188,3 +188,24 @@ func BenchmarkCloudcast(b *testing.B) {
 		b.ReportMetric(direct, "unplanned-USD")
 	}
 }
+
+// BenchmarkWholeBill reports the share of all traffic costs that a plan saves at AWS, for several sizes of the audience in
+// each region that has one. A gigabyte to viewers costs $0.09 there.
+func BenchmarkWholeBill(b *testing.B) {
+	const viewerPrice = 0.09
+	data := readCloud(b)
+	for b.Loop() {
+		var unplanned, bounded, unbounded, toViewers float64
+		data.eachFleet("aws", func(c cloud, audience []int) {
+			unplanned += c.route(b, off, audience).cost
+			bounded += c.route(b, budgetOf(budgetMs), audience).cost
+			unbounded += c.route(b, noBudget, audience).cost
+			toViewers += viewerPrice * float64(len(audience))
+		})
+		for _, viewers := range []int{1, 10, 100} {
+			bill := unplanned + float64(viewers)*toViewers
+			b.ReportMetric(100*(unplanned-bounded)/bill, "%-within-25/"+strconv.Itoa(viewers))
+			b.ReportMetric(100*(unplanned-unbounded)/bill, "%-unbounded/"+strconv.Itoa(viewers))
+		}
+	}
+}
