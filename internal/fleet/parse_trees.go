@@ -18,25 +18,28 @@ const (
 // trees reads whether money chooses the routes, and the round trips that bound it. It needs the regions.
 func (p *parser) trees(f fields) {
 	p.file.roundTrips = p.pairs(f, roundTripsKey, p.roundTrip)
-	p.file.TreeBudget = treeplan.NoBudget
+	budget := treeplan.NoBudget
 	switch {
 	case !f.has(treesKey):
 	case f.is(treesKey, isObject):
 		p.file.CheapestTrees = true
 		settings, _ := p.fields(f.values[treesKey].value, treesKey, "budget_ms")
 		if settings.has("budget_ms") {
-			p.file.TreeBudget = time.Duration(p.integer(settings, treesKey, "budget_ms", 0, 0, maxDelayMs)) * time.Millisecond
+			budget = time.Duration(p.integer(settings, treesKey, "budget_ms", 0, 0, maxDelayMs)) * time.Millisecond
 		}
 	case f.is(treesKey, isBool):
 		p.file.CheapestTrees = p.boolean(f, treesKey, false)
 	default:
 		p.add(f.at(treesKey), `%s is %s, not true, false or an object such as {"budget_ms": 25}`, treesKey, f.values[treesKey].kind)
 	}
-	switch {
-	case !p.file.CheapestTrees:
-	case !f.has(pricesKey):
+	if !p.file.CheapestTrees {
+		return
+	}
+	p.file.TreeBudget = budget
+	if !f.has(pricesKey) {
 		p.add(f.at(treesKey), "%s needs %s", treesKey, pricesKey)
-	case len(p.file.linkCosts) > 0:
+	}
+	if len(p.file.linkCosts) > 0 {
 		p.warn(f.at("link_costs"), "link_costs: with %s, it only ranks second routes and fallback origins", treesKey)
 	}
 }
