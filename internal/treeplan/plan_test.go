@@ -159,7 +159,7 @@ func TestListsOfPeersAreBounded(t *testing.T) {
 }
 
 // BenchmarkPlan makes the first plan for 100 regions and 10,000 streams, each with a random source and audience. It reports the
-// cost after that plan and after a minute of further ones, as shares of the cost without a plan.
+// cost after that plan and after five further ones, as shares of the cost without a plan.
 func BenchmarkPlan(b *testing.B) {
 	for name, budget := range map[string]time.Duration{"unbounded": NoBudget, "25ms": 25 * ms} {
 		b.Run(name, func(b *testing.B) {
@@ -173,7 +173,7 @@ func BenchmarkPlan(b *testing.B) {
 				plan = planner.Next(now, nil, n, streams)
 			}
 			first := planner.Bill(plan, streams)
-			for range 30 {
+			for range 5 {
 				now = now.Add(2 * time.Second)
 				plan = planner.Next(now, plan, n, streams)
 			}
