@@ -155,15 +155,21 @@ func (s *search) escape(limit int) {
 }
 
 // escapeThrough forces the steps of one hub until one leads to a cheaper tree. A hub outside the tree is also tried at the
-// end of its cheapest path, which can have further waypoints. A forced step may make regions below it late; those then take
-// their cheapest paths.
+// end of its cheapest path, which can have further waypoints. A hub in the tree is also taken out.
 func (s *search) escapeThrough(hub int, scout *search) bool {
 	if hub == s.source {
 		return false
 	}
+	if s.tree[hub] != none {
+		copy(s.trial, s.tree)
+		s.trial[hub] = none
+		if s.follow(scout, none) {
+			return true
+		}
+	}
 	s.tree = s.extended(s.tree)
 	s.arrival = s.arrivals(s.tree)
-	copy(s.latest, s.limits)
+	copy(s.latest, s.limits) // a forced step may make the regions below it late
 	s.work += 2 * len(s.tree) * len(s.tree)
 	parents := slices.Clone(s.members)
 	if nearest := int(s.tree[hub]); !slices.Contains(parents, nearest) {
@@ -171,24 +177,30 @@ func (s *search) escapeThrough(hub int, scout *search) bool {
 	}
 	for _, parent := range parents {
 		for _, greedy := range [...]bool{false, true} {
-			if s.try(parent, hub, greedy) == unusable {
-				continue
-			}
-			start := s.workingPart(s.trial)
-			if !start.reaches(s.audience) {
-				start = s.extended(start.pruned(s.audience))
-				s.work += 2 * len(start) * len(start)
-			}
-			scout.pinned = hub
-			scout.take(start)
-			scout.descend()
-			if cheaper(scout.cost, s.cost) {
-				s.take(scout.tree)
-				s.descend()
+			if s.try(parent, hub, greedy) < unusable && s.follow(scout, hub) {
 				return true
 			}
 		}
 	}
 	s.take(s.tree)
 	return false
+}
+
+// follow has scout descend from trial, in which regions that are late or cut off first take their cheapest paths. If
+// the result is cheaper than the tree, it continues from there and returns true.
+func (s *search) follow(scout *search, pinned int) bool {
+	start := s.workingPart(s.trial)
+	if !start.reaches(s.audience) {
+		start = s.extended(start.pruned(s.audience))
+		s.work += 2 * len(start) * len(start)
+	}
+	scout.pinned = pinned
+	scout.take(start)
+	scout.descend()
+	if !cheaper(scout.cost, s.cost) {
+		return false
+	}
+	s.take(scout.tree)
+	s.descend()
+	return true
 }
