@@ -61,6 +61,7 @@ func (p *parser) tariff(f fields, of string, t tariff) tariff {
 			p.warn(f.values[key].at, "%s is null, so the price is %v: write a number, or leave the key out", name(of, key), *price)
 		}
 	}
+	t.betweenStated = t.betweenStated || f.has("between_regions")
 	return t
 }
 

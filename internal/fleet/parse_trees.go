@@ -3,6 +3,7 @@ package fleet
 import (
 	"fmt"
 	"math"
+	"strings"
 	"time"
 
 	"github.com/moqmesh/moqmesh/internal/treeplan"
@@ -38,6 +39,9 @@ func (p *parser) trees(f fields) {
 	p.file.TreeBudget = budget
 	if !f.has(pricesKey) {
 		p.add(f.at(treesKey), "%s needs %s", treesKey, pricesKey)
+	} else if free := p.file.unpriced(); len(free) > 0 {
+		p.warn(f.at(pricesKey), "%s: no between_regions for %s, so %s takes their links to be free: state it, even if it is 0",
+			pricesKey, strings.Join(free, ", "), treesKey)
 	}
 	if len(p.file.linkCosts) > 0 {
 		p.warn(f.at("link_costs"), "link_costs: with %s, it only ranks second routes and fallback origins", treesKey)
@@ -57,4 +61,14 @@ func (p *parser) roundTrip(v value, what string) (uint64, bool) {
 	}
 	p.add(v.at, "%s is %s, not a number of milliseconds from 0.001 to %d without a unit", what, found, maxDelayMs)
 	return 0, false
+}
+
+// unpriced returns the regions that lack a price for sending to some other region.
+func (f *File) unpriced() (regions []string) {
+	for _, r := range f.Regions {
+		if t := f.tariffs[r.ID]; !t.betweenStated && len(t.to) < len(f.Regions)-1 {
+			regions = append(regions, r.ID)
+		}
+	}
+	return regions
 }

@@ -6,6 +6,7 @@ const Gigabyte = 1e9
 // tariff is what a region pays for each gigabyte that it sends.
 type tariff struct {
 	viewers, within, between float64
+	betweenStated            bool
 	to                       map[string]float64 // by region, in place of between
 }
 

@@ -128,3 +128,14 @@ func (v Survey) Audience(relays []string) (regions []string) {
 	slices.Sort(regions)
 	return slices.Compact(regions)
 }
+
+// Outside returns the regions of those relays to which no tree brings a stream, in order.
+func (v Survey) Outside(relays []string) (regions []string) {
+	for _, id := range relays {
+		if region := v.File.RegionOf(id); v.Bypassed[id] || v.LeftOut[region] != "" {
+			regions = append(regions, region)
+		}
+	}
+	slices.Sort(regions)
+	return slices.Compact(regions)
+}

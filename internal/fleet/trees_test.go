@@ -7,6 +7,7 @@ import (
 	"testing"
 	"time"
 
+	"github.com/moqmesh/moqmesh/internal/controlapi/apitypes"
 	"github.com/moqmesh/moqmesh/internal/treeplan"
 )
 
@@ -19,7 +20,7 @@ func treeFile(keys string) (*File, error) {
 	return Parse(fmt.Appendf(nil, `{"home": "a", "regions": [%s], %s}`, strings.Join(regions, ","), keys))
 }
 
-const somePrices = `"prices_per_gb": {"currency": "USD"}, `
+const somePrices = `"prices_per_gb": {"currency": "USD", "between_regions": 0.02}, `
 
 func TestParseTrees(t *testing.T) {
 	for value, want := range map[string]time.Duration{
@@ -83,5 +84,39 @@ func TestLinksUnderAPlan(t *testing.T) {
 		if !slices.Equal(got, strings.Fields(tc.want)) {
 			t.Errorf("%s: d, e and f dial %v, want %s", name, got, tc.want)
 		}
+	}
+}
+
+func TestTreesWarnOfMissingPrices(t *testing.T) {
+	f, err := treeFile(`"cheapest_trees": true, "prices_per_gb": {"currency": "USD", "from": {"a": {"between_regions": 0},
+		"b": {"to": {"a": 1, "c": 1, "d": 1, "e": 1, "f": 1}}, "c": {"to": {"a": 1}}}}`)
+	if err != nil {
+		t.Fatal(err)
+	}
+	if len(f.Warnings) != 1 || !strings.Contains(f.Warnings[0].Text, "no between_regions for c, d, e, f,") {
+		t.Errorf("warnings %v, want one that names c to f", f.Warnings)
+	}
+}
+
+func TestEdgesOfACordonedOriginAreOutsideTheTrees(t *testing.T) {
+	f, err := Parse([]byte(`{"home": "a", "cheapest_trees": true, ` + somePrices + `"regions": [
+		{"id": "a", "origin": {"id": "a", "url": "https://a.example/", "viewers": true}},
+		{"id": "b", "origin": {"id": "b", "url": "https://b.example/"}, "edges": [{"id": "edge", "url": "https://edge.example/"}]}]}`))
+	if err != nil {
+		t.Fatal(err)
+	}
+	now, watched := time.Unix(0, 0), []string{"a", "edge"}
+	s := NewState(now, f)
+	s.SetPlan(&treeplan.Plan{Regions: []string{"a", "b"}})
+	if got := s.Survey(now).Outside(watched); got != nil {
+		t.Errorf("outside without a cordon: %v", got)
+	}
+	if err := s.Cordon(now, "b", true); err != nil {
+		t.Fatal(err)
+	}
+	v := s.Survey(now)
+	summary := TreeSummary(apitypes.StreamTree{Source: "a", Outside: v.Outside(watched)})
+	if !slices.Equal(v.Audience(watched), []string{"a"}) || !strings.Contains(summary, "Viewers in b get the stream outside the tree") {
+		t.Errorf("audience %v, summary %q", v.Audience(watched), summary)
 	}
 }

@@ -4,6 +4,7 @@ import (
 	"fmt"
 	"math"
 	"strconv"
+	"strings"
 
 	"github.com/moqmesh/moqmesh/internal/controlapi/apitypes"
 	"github.com/moqmesh/moqmesh/internal/text"
@@ -53,14 +54,20 @@ func BudgetSummary(t apitypes.Trees) string {
 
 // TreeSummary says in a sentence what the tree of a stream costs, or why there is none.
 func TreeSummary(t apitypes.StreamTree) string {
+	outside := ""
+	if len(t.Outside) > 0 {
+		outside = " Viewers in " + strings.Join(t.Outside, ", ") + " get the stream outside the tree, over links that are not counted here."
+	}
 	switch {
 	case t.Skipped != "":
 		return "The stream has no tree: " + t.Skipped + "."
+	case len(t.Links) == 0 && outside != "":
+		return "The tree has no links." + outside
 	case len(t.Links) == 0:
 		return "The stream needs no link between regions: it has no viewers outside " + t.Source + ", where it is published."
 	}
 	return fmt.Sprintf("The tree costs %s %s for each gigabyte published, %s pulling from home (%s %[2]s).",
-		text.Money(t.PerGB), t.Currency, comparison(t.PerGB, t.FromHome), text.Money(t.FromHome))
+		text.Money(t.PerGB), t.Currency, comparison(t.PerGB, t.FromHome), text.Money(t.FromHome)) + outside
 }
 
 // Lateness says how the delay at the end of a link compares with that of a direct link from the source; "" = it is the

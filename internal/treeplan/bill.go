@@ -17,13 +17,15 @@ type Bill struct {
 	// TooLight counts the streams that were not considered for a tree of their own, because the lists of peers are full.
 	TooLight int
 	// Overloaded lists the links on which the plan exceeds a capacity, each as its sender and receiver.
-	Overloaded [][2]string
-	Avoided    [][2]string // links that count as down
+	Overloaded  [][2]string
+	Avoided     [][2]string // links that count as down
+	OnProbation []string    // regions that have just returned, and pass nothing on yet
 }
 
 // Bill returns that of the plan which Next has just returned.
 func (p *Planner) Bill(plan *Plan, streams []Stream) (b Bill) {
 	n := p.finder.network
+	b.OnProbation = p.steadier.onProbation
 	if p.unbound == nil {
 		p.unbound = newFinder(n.unbound())
 	}

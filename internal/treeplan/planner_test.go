@@ -167,6 +167,9 @@ func TestALostRelayIsReplacedAtOnceAndReturnsLater(t *testing.T) {
 	f.network = whole
 	f.run(shortestHoldDown)
 	f.want("while the hub is on probation", viaSpare)
+	if got := f.planner.Bill(f.plan, f.streams).OnProbation; !slices.Equal(got, []string{"hub"}) {
+		t.Errorf("on probation: %v, want the hub", got)
+	}
 	f.step()
 	f.want("after that", viaHub)
 	if !f.plan.Dials("a", "spare") {

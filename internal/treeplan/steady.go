@@ -17,8 +17,9 @@ const (
 
 // steadier filters the measurements in a network, so that plans do not follow their noise.
 type steadier struct {
-	regions map[string]*outage
-	links   map[[2]string]*linkHistory // by sender and receiver
+	regions     map[string]*outage
+	onProbation []string                   // the regions that work, but are kept as leaves
+	links       map[[2]string]*linkHistory // by sender and receiver
 }
 
 type linkHistory struct {
@@ -58,10 +59,11 @@ func (s *steadier) steady(now time.Time, n Network, inForce *Plan) Network {
 // steadyRegions keeps regions as leaves for a while after they were missing or leaves.
 func (s *steadier) steadyRegions(now time.Time, n Network) {
 	regions := make(map[string]*outage, len(n.Regions))
+	s.onProbation = nil
 	for i, r := range n.Regions {
 		regions[r.ID] = cmp.Or(s.regions[r.ID], new(outage))
-		if regions[r.ID].avoided(now, r.Leaf, 0) {
-			n.Regions[i].Leaf = true
+		if regions[r.ID].avoided(now, r.Leaf, 0) && !r.Leaf {
+			n.Regions[i].Leaf, s.onProbation = true, append(s.onProbation, r.ID)
 		}
 	}
 	for id, o := range s.regions {

@@ -53,7 +53,7 @@ func statusOf(v fleet.Survey, p *treeplan.Plan, b treeplan.Bill) apitypes.Trees 
 		Issued: new(p.Issued.UTC().Truncate(time.Second)), Streams: b.Streams, OwnTrees: b.OwnTrees,
 		PerHour: apitypes.LinkCosts{Planned: round(b.Planned), Cheapest: round(b.Cheapest), FromHome: round(b.FromHome)},
 	}
-	var leftOut, overloaded, down []string
+	var leftOut, overloaded, down, waiting, bypassed []string
 	for _, region := range slices.Sorted(maps.Keys(v.LeftOut)) {
 		leftOut = append(leftOut, fmt.Sprintf("region %s is in no tree: %s", region, v.LeftOut[region]))
 	}
@@ -63,7 +63,15 @@ func statusOf(v fleet.Survey, p *treeplan.Plan, b treeplan.Bill) apitypes.Trees 
 	for _, ends := range b.Avoided {
 		down = append(down, fmt.Sprintf("trees avoid the link between %s and %s: it is down, or has just come back", ends[0], ends[1]))
 	}
-	status.Warnings = slices.Concat(shortened(leftOut), shortened(overloaded), shortened(down))
+	for _, region := range b.OnProbation {
+		waiting = append(waiting, fmt.Sprintf("region %s has just come back, and passes nothing on until it has worked for a while", region))
+	}
+	for _, region := range v.Outside(slices.Collect(maps.Keys(v.Bypassed))) {
+		if v.LeftOut[region] == "" {
+			bypassed = append(bypassed, fmt.Sprintf("viewers in region %s are outside the trees and their costs, because its origin is cordoned or down", region))
+		}
+	}
+	status.Warnings = slices.Concat(shortened(leftOut), shortened(bypassed), shortened(overloaded), shortened(down), shortened(waiting))
 	if unknown := p.Unmeasured(); unknown > 0 && v.File.TreeBudget != treeplan.NoBudget {
 		status.Warnings = append(status.Warnings, fmt.Sprintf(
 			"pairs of regions whose round trip is not known yet, so that trees cannot use their link: %d; if that lasts, let their origins reach each other, or set round_trips_ms", unknown))

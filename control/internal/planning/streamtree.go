@@ -1,6 +1,7 @@
 package planning
 
 import (
+	"maps"
 	"slices"
 	"time"
 
@@ -30,6 +31,7 @@ func (s *Service) TreeOf(now time.Time, r store.Route) apitypes.StreamTree {
 		v.Skipped = "there is no plan for the region in which it is published"
 		return v
 	}
+	v.Outside = survey.Outside(slices.Collect(maps.Keys(sighting.Viewers)))
 	_, v.Own = plan.Tree(stream.Path, stream.Source)
 	for _, hop := range plan.Hops(stream) {
 		l := apitypes.TreeLink{From: hop.From, To: hop.To, PerGB: f.RegionPrice(hop.From, hop.To), Waypoint: !slices.Contains(stream.Audience, hop.To)}

@@ -76,6 +76,7 @@ func printPlan(out io.Writer, v fleet.Overview) error {
 		return err
 	}
 	words := "\n" + fleet.PlanSummary(*t) + "\n" + fleet.BudgetSummary(*t) + "\n"
+	words += "Only the measured cost includes protected streams and the overhead of QUIC.\n"
 	for _, warning := range t.Warnings {
 		words += "Warning: " + text.Printable(warning) + "\n"
 	}

@@ -57,6 +57,7 @@ measured               5.25
 
 The planned trees cost 50 % less than pulling everything from home, and 25 % more than the cheapest possible.
 A region may get a stream up to 25 ms later than over its direct link.
+Only the measured cost includes protected streams and the overhead of QUIC.
 Warning: region south is in no tree: its origin is down
 `
 	var out strings.Builder

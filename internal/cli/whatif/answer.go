@@ -105,10 +105,15 @@ func compare(was, is outcome) Answer {
 	return a
 }
 
-// directions returns both directions of links, by sender and receiver. Of two links between the same relays the later counts.
+// directions returns both directions of links, by sender and receiver. Of two links between the same relays the later counts,
+// except that one which a tree has used is never spare.
 func directions(links []link) map[[2]string]Link {
 	all := make(map[[2]string]Link)
+	inTree := make(map[[2]string]bool)
 	for _, l := range links {
+		ends := fleet.Pair(l.ID, l.dialler)
+		inTree[ends] = inTree[ends] || l.Tree
+		l.Spare = l.Spare && !inTree[ends]
 		all[[2]string{l.ID, l.dialler}] = Link{Sender: l.ID, Receiver: l.dialler, Spare: l.Spare, Capacity: float64(l.Capacity) / 1e6}
 		all[[2]string{l.dialler, l.ID}] = Link{Sender: l.dialler, Receiver: l.ID, Spare: l.Spare, Capacity: float64(l.back) / 1e6}
 	}

@@ -27,6 +27,7 @@ type StreamTree struct {
 	Source   string     `json:"source,omitempty" doc:"region in which it is published; absent = it is not"`
 	Own      bool       `json:"own" doc:"false = it follows the default tree of its source"`
 	Skipped  string     `json:"skipped,omitempty" doc:"why it has no tree"`
+	Outside  []string   `json:"outside,omitempty" doc:"regions with viewers that pull outside the tree, and are not in its cost"`
 	Currency string     `json:"currency"`
 	PerGB    float64    `json:"cost_per_gb" doc:"of all links, for each gigabyte that is published"`
 	FromHome float64    `json:"from_home_per_gb" doc:"the same if every region pulled it from home"`
