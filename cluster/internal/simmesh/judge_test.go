@@ -107,8 +107,8 @@ func TestChecksCanFail(t *testing.T) {
 			})
 		}},
 		{OffTree, hub + "5 killapi", func(j *judge) { j.m.Relay("x").origin.SetPlan(nil) }},
-		{OverBudget, hub, func(j *judge) { j.settings["budget"] = "0"; freezeLists(j) }},
-		{Expensive, hub, func(j *judge) { j.api.cents[j.m.Relay("a")] = 50; freezeLists(j) }},
+		{OverBudget, hub, func(j *judge) { j.settings["budget"] = "0"; j.api.stuck = true }},
+		{Expensive, hub, func(j *judge) { j.api.cents[j.m.Relay("a")] = 50; j.api.stuck = true }},
 		{Expect, hub + "set quick=1; 8.5 tariff a cents=50; 8.6 audit", nil},
 		{Copies, "link x-o", stranger},
 		{LeakedSubscription, "link x-o", stranger},
@@ -126,16 +126,6 @@ func TestChecksCanFail(t *testing.T) {
 			}
 		})
 	}
-}
-
-// freezeLists keeps new plans from the relays, while the judge believes that the API works.
-func freezeLists(j *judge) {
-	j.every(j.now(), sampleEvery, func() bool {
-		for _, r := range j.m.relays {
-			r.list.current.Store(nil)
-		}
-		return true
-	})
 }
 
 func blockForever() { select {} }

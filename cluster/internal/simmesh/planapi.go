@@ -28,6 +28,7 @@ type planAPI struct {
 	planner treeplan.Planner
 	plan    *treeplan.Plan           // outlasts a restart, as in a store
 	outages int                      // steps that keep it dead
+	stuck   bool                     // it answers but no longer plans, which the checks must notice
 	seen    map[*Relay]time.Duration // when each relay last ran
 	cents   map[*Relay]int
 }
@@ -79,7 +80,7 @@ func (j *judge) replan() {
 	for _, r := range j.aliveRelays() {
 		j.api.seen[r] = j.now()
 	}
-	if j.api.outages > 0 {
+	if j.api.outages > 0 || j.api.stuck {
 		return
 	}
 	next := j.api.planner.Next(time.Now(), j.api.plan, j.network(), j.streams())
