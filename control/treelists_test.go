@@ -237,3 +237,17 @@ func TestNothingWaitsForThePlanner(t *testing.T) {
 		f.expectParents("afterwards", "east", throughHub)
 	})
 }
+
+func TestAStreamFromANewSourceSaysThatItHasNoTreeYet(t *testing.T) {
+	simulateTrees(t, hubFleet(withTrees), func(t *testing.T, f *treeFleet) {
+		f.addStream("")
+		f.connect("viewer", "north")
+		f.pass(untilPlanned)
+		f.stopPlanner()
+		f.connect("publisher", "west")
+		f.pass(watchPeriod)
+		if got := f.streamTree(); got.Source != "west" || got.Skipped == "" {
+			t.Errorf("before the next plan the tree is %+v, want the reason why there is none", got)
+		}
+	})
+}

@@ -27,7 +27,7 @@ func (s *Service) TreeOf(now time.Time, r store.Route) apitypes.StreamTree {
 	if skipped != "" {
 		return v
 	}
-	if !plan.Has(stream.Source) {
+	if plan == nil || plan.Defaults[stream.Source].Parents == nil {
 		v.Skipped = "there is no plan for the region in which it is published"
 		return v
 	}
