@@ -1,6 +1,7 @@
 package control
 
 import (
+	"database/sql"
 	"strings"
 	"testing"
 	"time"
@@ -128,4 +129,30 @@ func TestInstancesShareThePlan(t *testing.T) {
 	f.expectParents("for relays without a list, while the store is down", "east", "asia< north<")
 	server.Run()
 	eventually(t, "the plan is read once the store is back", func() bool { return f.parents("east") == direct })
+}
+
+func TestAPlanThatCannotBeSavedIsReported(t *testing.T) {
+	simulateTrees(t, hubFleet(withTrees), func(t *testing.T, f *treeFleet) {
+		f.goLive()
+		f.pass(untilPlanned)
+		db, err := sql.Open("sqlite", f.cfg.Store)
+		if err != nil {
+			t.Fatal(err)
+		}
+		defer func() { _ = db.Close() }()
+		warnsAfter := func(statement string) bool {
+			if _, err := db.Exec(`PRAGMA busy_timeout = 10000; ` + statement); err != nil {
+				t.Fatal(err)
+			}
+			f.pass(untilPlanned)
+			return strings.Contains(strings.Join(f.planStatus().Warnings, "\n"), "the store refuses")
+		}
+		if !warnsAfter(`CREATE TRIGGER no_room BEFORE UPDATE ON notes WHEN NEW.name LIKE 'trees%' BEGIN SELECT RAISE(ABORT, 'no room'); END`) {
+			t.Errorf("no warning while nothing can be saved: %q", f.planStatus().Warnings)
+		}
+		f.expectParents("while nothing can be saved", "east", throughHub)
+		if warnsAfter(`DROP TRIGGER no_room`) {
+			t.Error("the warning stays after the store has recovered")
+		}
+	})
 }

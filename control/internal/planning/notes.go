@@ -120,7 +120,9 @@ func (s *Service) write(ctx context.Context, now time.Time, values map[string]an
 	ctx, cancel := context.WithTimeout(ctx, storeTime)
 	defer cancel()
 	s.statusSaved = now
-	return s.cfg.Watch.SetNotes(ctx, now, notes)
+	err := s.cfg.Watch.SetNotes(ctx, now, notes)
+	s.unsaved.Store(err != nil)
+	return err
 }
 
 // adopt gives relays the links of a plan first, so that none is told of a parent that it cannot reach.

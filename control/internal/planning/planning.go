@@ -39,6 +39,7 @@ type Service struct {
 	planned   atomic.Pointer[map[string]*Sighting] // the latest that this instance has planned; nil = none
 	status    atomic.Pointer[apitypes.Trees]
 	issued    atomic.Uint64
+	unsaved   atomic.Bool // the last write of this instance to the store has failed
 
 	// Only Run uses the following fields, after Load.
 	planner     treeplan.Planner

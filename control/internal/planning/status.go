@@ -28,6 +28,9 @@ func (s *Service) Status() *apitypes.Trees {
 	if h := s.handout.Load(); h != nil && h.plan != nil { // they are not saved with the status, which is read often
 		status.RoundTripsMs = roundTripsOf(h.plan)
 	}
+	if s.unsaved.Load() && s.cfg.Watch.Held() {
+		status.Warnings = append(slices.Clip(status.Warnings), "the store refuses new plans, so relays keep the last one; the log says why")
+	}
 	return &status
 }
 
