@@ -42,6 +42,7 @@ func treeLines(t whatif.CheapestTrees, currency string) []string {
 		fmt.Sprintf("Share of the cost of all traffic: %.1f %%", 100*math.Abs(t.Share)),
 	}
 	lines = append(lines, curveLines(t.Curve, currency)...)
+	lines = append(lines, "Every stream is taken to get a tree. Protected streams get none, and save nothing")
 	if t.UnknownPairs > 0 {
 		lines = append(lines, fmt.Sprintf(
 			"Pairs of regions with an unknown round trip: %d. Under a budget no detour uses them, so those costs may be too high (see --rtt)", t.UnknownPairs))
