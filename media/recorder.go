@@ -274,19 +274,34 @@ func (r *Recorder) Advance(now time.Time) error {
 				next = t
 			}
 		}
-		if next != nil && next.Video {
-			wait = maxInterleave
-		}
-		if next == nil || missing && now.Sub(next.queue[0].arrived) < wait && r.queued < maxQueued {
+		if next == nil {
 			return nil
 		}
-		f := next.queue[0]
-		next.queue = next.queue[1:]
-		r.queued -= f.size
-		if err := r.write(next, f); err != nil {
+		if next.Video {
+			wait = maxInterleave
+		}
+		silent, known := r.silentGroup(next)
+		if (missing || !known) && now.Sub(next.queue[0].arrived) < wait && r.queued < maxQueued {
+			return nil
+		}
+		if silent > 0 {
+			for range silent {
+				r.pop(next)
+			}
+			continue
+		}
+		if err := r.write(next, r.pop(next)); err != nil {
 			return err
 		}
 	}
+}
+
+// pop takes the first fragment out of a track's queue.
+func (r *Recorder) pop(t *recorded) fragment {
+	f := t.queue[0]
+	t.queue = t.queue[1:]
+	r.queued -= f.size
+	return f
 }
 
 func (r *Recorder) write(t *recorded, f fragment) error {
