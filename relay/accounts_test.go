@@ -180,25 +180,27 @@ func TestLimitOnBroadcasts(t *testing.T) {
 	}
 }
 
+// broadcast publishes a broadcast with a viewer, and returns a function that sends one more group and waits for it.
+func (r sharedRelay) broadcast(account, path string) (*party, func(bytes int) error) {
+	t := r.t
+	p := r.connect(account, "pub")
+	w := p.publish(t, path, "video")
+	s := r.connect(account, "viewer").view(t, path, "video")
+	var sequence uint64
+	return p, func(bytes int) error {
+		sequence++
+		write(t, w, sequence, strings.Repeat("x", bytes))
+		_, _, err := readGroup(bounded(t), s)
+		return err
+	}
+}
+
 func TestLimitOnBitrate(t *testing.T) {
 	t.Parallel()
 	r := startShared(t)
-	// send publishes a broadcast with a viewer, and returns a function that sends one more group and waits for it.
-	send := func(account, path string) (*party, func(bytes int) error) {
-		p := r.connect(account, "pub")
-		w := p.publish(t, path, "video")
-		s := r.connect(account, "viewer").view(t, path, "video")
-		var sequence uint64
-		return p, func(bytes int) error {
-			sequence++
-			write(t, w, sequence, strings.Repeat("x", bytes))
-			_, _, err := readGroup(bounded(t), s)
-			return err
-		}
-	}
-	loud, sendLoud := send("tn_x", "loud")
-	_, sendQuiet := send("tn_x", "quiet")
-	_, sendOther := send("tn_y", "cam")
+	loud, sendLoud := r.broadcast("tn_x", "loud")
+	_, sendQuiet := r.broadcast("tn_x", "quiet")
+	_, sendOther := r.broadcast("tn_y", "cam")
 	r.limit(token.Account{MaxPublishBPS: new(int64(400_000))}) // a burst of 1.5 MB
 	deadline := time.Now().Add(time.Minute)
 	for tick := time.Tick(50 * time.Millisecond); sendLoud(100_000) == nil && time.Now().Before(deadline); <-tick {
@@ -211,10 +213,14 @@ func TestLimitOnBitrate(t *testing.T) {
 		t.Errorf("the account's other publisher: %v", err)
 	}
 	r.expectLimited("account_bitrate", "1")
+}
 
+func TestLimitOnBitrateOutlastsAReconnect(t *testing.T) {
+	t.Parallel()
+	r := startShared(t)
+	burst, sendBurst := r.broadcast("tn_x", "burst")
 	r.limit(token.Account{MaxPublishBPS: new(int64(8000))}) // so that the pause outlasts the test
-	burst, sendBurst := send("tn_x", "burst")
-	_ = sendBurst(1_000_000) // it may be closed before that has arrived
+	_ = sendBurst(1_000_000)                                // it may be closed before that has arrived
 	r.expectClosed(burst, 429, "more than its limit (8kbps)")
 	again := r.connect("tn_x", "pub")
 	again.publish(t, "burst", "video")
