@@ -22,7 +22,7 @@ func TestCopyTakesAController(t *testing.T) {
 	if err := run(dir, false); err != nil {
 		t.Fatal(err)
 	}
-	version, err := goCommand("list", "-m", "-f", "{{.Version}}", module)
+	version, err := project{work: "off"}.goCommand("list", "-m", "-f", "{{.Version}}", module)
 	if err != nil {
 		t.Fatal(err)
 	}
