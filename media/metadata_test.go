@@ -48,9 +48,7 @@ func TestChangedParameterSets(t *testing.T) {
 			mp4 = bytes.Clone(c.tracks[0].Init)
 		}
 		for _, s := range c.samples[c.tracks[0]] {
-			fragment, err := marshalFragment(1, 1, []Sample{s})
-			b.check(err)
-			mp4 = append(mp4, fragment...)
+			mp4 = append(mp4, marshalFragment(1, 1, []Sample{s})...)
 		}
 		ts = append(ts, load(t, dir, name)...)
 	}

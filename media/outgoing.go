@@ -8,9 +8,6 @@ import (
 	"strings"
 	"time"
 
-	"github.com/bluenviron/mediacommon/v2/pkg/formats/fmp4"
-	"github.com/bluenviron/mediacommon/v2/pkg/formats/fmp4/seekablebuffer"
-
 	"github.com/moqmesh/moqmesh/internal/media/cea608"
 	"github.com/moqmesh/moqmesh/moq"
 )
@@ -197,10 +194,8 @@ func (o *outgoing) write(samples ...Sample) error {
 		o.reportFull()
 		return nil
 	}
-	b, err := marshalFragment(uint32(o.number), 1, samples)
-	if err == nil {
-		err = o.group.WriteFrame(moq.Frame{Timestamp: uint64(max(samples[0].PTS, 0)), Payload: b})
-	}
+	b := marshalFragment(uint32(o.number), 1, samples)
+	err := o.group.WriteFrame(moq.Frame{Timestamp: uint64(max(samples[0].PTS, 0)), Payload: b})
 	if errors.Is(err, moq.ErrGroupTooLarge) || errors.Is(err, moq.ErrFrameTooLarge) { // continues at the next key frame
 		o.group.Close() // what it has can be played
 		o.group = nil
@@ -225,17 +220,4 @@ func (o *outgoing) end() {
 		o.group.Close()
 	}
 	o.w.Finish()
-}
-
-// marshalFragment encodes consecutive samples as a moof and an mdat.
-func marshalFragment(sequence uint32, id int, samples []Sample) ([]byte, error) {
-	track := &fmp4.PartTrack{ID: id, BaseTime: uint64(samples[0].DTS)}
-	for _, s := range samples {
-		track.Samples = append(track.Samples, &fmp4.Sample{Duration: s.Duration, PTSOffset: int32(s.PTS - s.DTS), IsNonSyncSample: !s.Key, Payload: s.Payload})
-	}
-	var buf seekablebuffer.Buffer
-	if err := (fmp4.Part{SequenceNumber: sequence, Tracks: []*fmp4.PartTrack{track}}).Marshal(&buf); err != nil {
-		return nil, fmt.Errorf("write fragment: %w", err)
-	}
-	return buf.Bytes(), nil
 }

@@ -340,9 +340,6 @@ func (r *Recorder) write(t *recorded, f fragment) error {
 
 func (r *Recorder) writeFragment(to *slot, samples []Sample) error {
 	r.sequence++
-	b, err := marshalFragment(r.sequence, slices.Index(r.slots, to)+1, samples)
-	if err == nil {
-		_, err = r.w.Write(b)
-	}
+	_, err := r.w.Write(marshalFragment(r.sequence, slices.Index(r.slots, to)+1, samples))
 	return err
 }

@@ -52,10 +52,7 @@ func varyMP4(t *testing.T, rnd *rand.Rand, c *collector) []byte {
 	for len(left[0])+len(left[1]) > 0 {
 		i := rnd.IntN(2)
 		if n := min(len(left[i]), rnd.IntN(8)); n > 0 {
-			b, err := marshalFragment(1, i+1, left[i][:n])
-			if err != nil {
-				t.Fatal(err)
-			}
+			b := marshalFragment(1, i+1, left[i][:n])
 			out, left[i] = slices.Concat(out, b, bytes.Repeat(box("free"), rnd.IntN(2))), left[i][n:]
 		}
 	}
