@@ -49,6 +49,11 @@ type CompareConfig struct {
 	FirstFrame bool
 	// Idle is a number of idle sessions whose memory is measured in builds of our relay; 0 = none.
 	Idle int
+	// Floor also measures the least that a frame of each fan-out over QUIC can cost on this machine.
+	Floor bool
+	// Variant, unless empty, are arguments with which the first build of our relay runs once more, as
+	// "moqmesh-relay-variant".
+	Variant []string
 	// Progress gets a line for each measurement; nil discards them.
 	Progress io.Writer
 }
@@ -66,6 +71,15 @@ func Compare(ctx context.Context, cfg CompareConfig) (*Report, error) {
 		if cfg.Generators = []string{ownGenerator}; cfg.secondProgram() != "" {
 			cfg.Generators = append(cfg.Generators, otherGenerator)
 		}
+	}
+	if len(cfg.Variant) > 0 {
+		i := slices.IndexFunc(cfg.Relays, Relay.ours)
+		if i < 0 {
+			return nil, errors.New("compare: a variant needs a build of moqmesh-relay among the relays")
+		}
+		variant := cfg.Relays[i]
+		variant.Name, variant.args = "moqmesh-relay-variant", cfg.Variant
+		cfg.Relays = append(slices.Clip(cfg.Relays), variant)
 	}
 	c := &comparison{cfg: cfg, report: newReport(ctx, cfg)}
 	if slices.ContainsFunc(cfg.Loads, func(l Load) bool { return l.Paths }) {
@@ -117,6 +131,7 @@ func (c *comparison) withRelays(ctx context.Context, f func([]*running) error) e
 func (c *comparison) round(ctx context.Context, round int, relays []*running) error {
 	turn := round
 	for _, at := range c.report.cells() {
+		floor := c.floor(ctx, at)
 		for i := range relays {
 			r := relays[(turn+i)%len(relays)]
 			if !at.has(r.Name) {
@@ -130,7 +145,7 @@ func (c *comparison) round(ctx context.Context, round int, relays []*running) er
 			if err != nil {
 				return fmt.Errorf("%s over %s on %s: %w", at.load.Name, at.protocol, r.Name, err)
 			}
-			m := Measurement{Round: round, Relay: r.Name, Scheme: at.scheme, Generator: at.generator, FanoutResult: *result}
+			m := Measurement{Round: round, Relay: r.Name, Scheme: at.scheme, Generator: at.generator, Floor: floor, FanoutResult: *result}
 			c.report.Measurements = append(c.report.Measurements, m)
 			fmt.Fprintln(c.cfg.Progress, m)
 		}

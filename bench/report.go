@@ -70,6 +70,8 @@ type Measurement struct {
 	Scheme string `json:"scheme"`
 	// Generator is "moq-load", which fills in only a part of the result; empty = fanout.
 	Generator string `json:"generator,omitempty"`
+	// Floor is the least CPU time that a frame could cost in this round, in microseconds; 0 = not measured.
+	Floor float64 `json:"floor_us_per_frame,omitempty"`
 	FanoutResult
 }
 

@@ -50,6 +50,20 @@ func TestTable(t *testing.T) {
 	}
 }
 
+// TestTableOfFloors: multiples are formed within a round, and only from rounds that have a floor.
+func TestTableOfFloors(t *testing.T) {
+	r := sample()
+	if table := r.Table(); strings.Contains(table, "floor") {
+		t.Errorf("no floor was measured:\n%s", table)
+	}
+	for round, want := range []string{"| 10.0 | 8.0 | 10.0 |", "| 15.0 (10.0–20.0) | 5.5 (3.0–8.0) | 8.0 (6.0–10.0) |"} {
+		r.Measurements[2*round].Floor = 10 * float64(round+1)
+		if table := r.Table(); !strings.Contains(table, "|---|---|---|---|---|---|\n| chat | moq-lite-05 | moqt "+want+"\n") {
+			t.Errorf("no line %q in\n%s", want, table)
+		}
+	}
+}
+
 func TestSVG(t *testing.T) {
 	svg := sample().SVG()
 	bars := 0

@@ -20,6 +20,7 @@ func (r *Report) Table() string {
 		r.summary(&b)
 		r.figures(&b)
 		r.ratios(&b)
+		r.floors(&b)
 	}
 	r.firstFrames(&b)
 	r.idle(&b)

@@ -30,12 +30,13 @@ func benchCompareMain(ctx context.Context, args []string, std cli.Streams) int {
 }
 
 func benchCompare(ctx context.Context, args []string, std cli.Streams) error {
-	cfg := bench.CompareConfig{Progress: std.Err, Ramp: 300 * time.Millisecond, Grace: 200 * time.Millisecond}
+	cfg := bench.CompareConfig{Progress: std.Err, Ramp: 300 * time.Millisecond, Grace: 200 * time.Millisecond, Floor: true}
 	var loads, relays []string
 	where, out, quick := programs{peers: os.Getenv("MOQ_PEERS")}, "", false
 	f := cli.NewFlags("moqmesh bench compare", "", benchCompareAbout)
 	f.StringVar(&where.peers, "peers", where.peers, "`FOLDER` of the other relays and of moq-load (MOQ_PEERS)")
 	f.StringVar(&where.former, "former", "", "`FILE` of another build of moqmesh-relay to compare with, as moqmesh-relay-former")
+	f.Var(cli.ListFlag(&cfg.Variant, ""), "variant", "`ARGUMENT` with which our relay runs once more, as moqmesh-relay-variant; repeat it for several")
 	f.StringVar(&where.uring, "uring", "", "`FILE` of a moq-relay that was built with io_uring (default: that of --peers, if it was)")
 	f.StringVar(&out, "out", "bench/results", "`FOLDER` for the report")
 	f.Var(cli.ListFlag(&relays, ","), "relays", "`NAMES` of relays, separated by commas (default: all that are found)")
