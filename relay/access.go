@@ -29,7 +29,7 @@ func (r *Relay) access(g auth.Grant, setup lite.Setup) session.Access {
 		a.Widened = r.scopes.memberRights.next
 	}
 	if g.Peer {
-		a.Limits, a.Subscriptions = new(peerLimits(r.cfg.Load())), nil
+		a.Limits, a.Subscriptions = new(peerLimits(r.cfg.Load())), &r.linkSubscriptions
 	} else if isRelay(g, setup) {
 		a.Limits = new(clientLimits(r.cfg.Load()))
 		a.Limits.Announcements = peerAnnouncements

@@ -16,6 +16,7 @@ func (r *Relay) shareAmongAccounts() {
 		Memory: budget / 2, Limits: r.sendLimits, Log: r.log,
 		RetryMS: func() uint64 { return r.cfg.Load().Admission.RetryMS },
 	})
+	r.linkSubscriptions.SetMost(accounts.SubscriptionsIn(budget / 2))
 	r.cache.Share(budget, share.Account, r.accounts.NoteDropped) // the governor lowers the ceiling
 }
 

@@ -91,14 +91,16 @@ func (r *Relay) dialPeer(ctx context.Context, req cluster.Request) (cluster.Dial
 	}
 	metered := r.usage.Link(string(req.Peer))
 	d, err := cluster.DialClient(client.Config{
-		Dial:      peerDial(c, r.dials.TLS()),
-		Versions:  offered,
-		Origin:    r.origin,
-		Limits:    peerLimits(c),
-		Counters:  &r.sessions.Tiers.Get(c.Cluster.Tier).Counters,
-		Log:       r.log.With("conn", id, "peer", string(req.Peer)),
-		OnPayload: metered.Received,
-		OnSent:    metered.Sent,
+		Dial:          peerDial(c, r.dials.TLS()),
+		Versions:      offered,
+		Origin:        r.origin,
+		Limits:        peerLimits(c),
+		Link:          true,
+		Subscriptions: &r.linkSubscriptions,
+		Counters:      &r.sessions.Tiers.Get(c.Cluster.Tier).Counters,
+		Log:           r.log.With("conn", id, "peer", string(req.Peer)),
+		OnPayload:     metered.Received,
+		OnSent:        metered.Sent,
 	})(ctx, req)
 	if d.Conn = id; err == nil {
 		d.Session = meteredLink{d.Session, metered}

@@ -73,7 +73,9 @@ type Relay struct {
 	scopes   scopes
 	sessions *sessions.Table
 	accounts *accounts.Table
-	ops      *ops.Relay // nil before Listen
+
+	linkSubscriptions session.Slots // of all peers together, as the memory allows
+	ops               *ops.Relay    // nil before Listen
 
 	cluster      *cluster.Cluster
 	demand       *demand

@@ -88,7 +88,7 @@ func (r *Relay) handshake(ctx context.Context, a sessions.Arrival, log *slog.Log
 	return session.Open(ctx, a.Conn, a.ALPN, r.versions, session.Config{
 		Server: true, Located: a.Request.Transport == "webtransport", Setup: setup,
 		Limits: clientLimits(r.cfg.Load()), Log: log, Counters: &r.sessions.Tiers.Get("").Counters,
-		Authority: &j.credential, Subscriptions: &j.account, OnJoin: j.account.OnJoin,
+		Authority: &j.credential, Subscriptions: &j.account, OnJoin: j.account.OnJoin, IsLink: func() bool { return j.grant.Peer },
 	})
 }
 

@@ -70,6 +70,10 @@ type Config struct {
 	// Limits limit the server; zero = defaults, but a million Announcements, as a relay announces
 	// those of all its publishers. If OpenGroups is zero, Patient is set.
 	Limits session.Limits
+	// Link: the server is a trusted relay. It may open as many streams as Limits need, even if Dial allows fewer.
+	Link bool
+	// Subscriptions limits those that the servers of several clients have together; nil = no such limit.
+	Subscriptions *session.Slots
 	// Counters can be shared; nil = none.
 	Counters *session.Counters
 	// Log is for the session; nil discards everything.
@@ -185,6 +189,7 @@ func dialWith(ctx context.Context, url, token string, cfg Config) (*Client, erro
 		},
 		AssignedID: cfg.ServerID, LinkCost: cfg.LinkCost, Capacity: cfg.Capacity, Upstream: cfg.Upstream,
 		Limits: cfg.Limits, Counters: cfg.Counters, Log: cfg.Log, OnGoaway: cfg.OnGoaway, OnPayload: cfg.OnPayload, OnSent: cfg.OnSent,
+		IsLink: func() bool { return cfg.Link },
 		OnAnnounce: func() {
 			c.announced.Store(true)
 			if cfg.OnAnnounce != nil {
@@ -202,8 +207,9 @@ func dialWith(ctx context.Context, url, token string, cfg Config) (*Client, erro
 	}
 	c.access = session.Access{
 		Origin: cfg.Origin, Peer: cfg.Role != lite.RoleSubscriber, Watched: cfg.Role == lite.RoleSubscriber,
-		NoPublish:   cfg.Role == lite.RolePublisher,
-		NoSubscribe: cfg.Role == lite.RoleSubscriber,
+		NoPublish:     cfg.Role == lite.RolePublisher,
+		NoSubscribe:   cfg.Role == lite.RoleSubscriber,
+		Subscriptions: cfg.Subscriptions,
 	}
 	return c, nil
 }

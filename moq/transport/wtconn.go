@@ -113,6 +113,11 @@ func (w *wtConn) OpenStream(ctx context.Context) (core.Stream, error) {
 	if err != nil {
 		return nil, closeError(err)
 	}
+	return w.begin(s)
+}
+
+// begin assigns a new stream to the session.
+func (w *wtConn) begin(s *quic.Stream) (core.Stream, error) {
 	if _, err := s.Write(streamHead(bidiStreamType, w.id)); err != nil {
 		return nil, mappedCodes.error(err)
 	}

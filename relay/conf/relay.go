@@ -132,7 +132,7 @@ type WebSocket struct {
 
 // QUIC holds for both directions.
 type QUIC struct {
-	MaxStreams    uint64        `key:"max_streams" help:"streams of each kind that one connection may have open; each group takes one"`
+	MaxStreams    uint64        `key:"max_streams" help:"streams of each kind that one connection may have open; each group takes one, and cluster peers get more"`
 	GSO           bool          `key:"gso" help:"let the kernel split large writes into packets (GSO); turn it off if a network card corrupts them"`
 	Sockets       uint64        `key:"sockets" help:"UDP sockets that share listen.bind and the work of receiving, on Linux; 0 = one for every 4 usable cores, at most 32"`
 	IdleTimeout   time.Duration `key:"idle_timeout" help:"close a silent connection after this long; 0 = never"`

@@ -35,6 +35,10 @@ type Config struct {
 	Upstream bool
 	// Limits limit the resources that the peer can use.
 	Limits Limits
+	// IsLink, if not nil, is called when the session begins to run, and reports whether the peer is a trusted relay. That is
+	// granted the streams that its limits need, whatever the transport was configured to allow, and gets no more subscriptions
+	// than it allows streams for their groups.
+	IsLink func() bool
 	// Log is for this session; nil discards everything.
 	Log *slog.Logger
 	// Counters can be shared by sessions; nil counts nothing.

@@ -71,7 +71,7 @@ func (l Limits) WithDefaults() Limits {
 // Limit is a kind of limit, for Counters.Limited.
 type Limit uint8
 
-// Kinds of limits. All but LimitAll and LimitPaths are fields of [Limits].
+// Kinds of limits. Those before LimitAll are fields of [Limits].
 const (
 	LimitOther            Limit = iota // requests of other kinds
 	LimitOpening                       // streams whose header or request is incomplete
@@ -80,6 +80,8 @@ const (
 	LimitAnnouncements                 // announced paths
 	LimitAll                           // subscriptions of all sessions together
 	LimitPaths                         // length of an announced path or of its hop list
+	_                                  // "peer_streams": streams that the peer allows us
+	_                                  // "link_memory": subscriptions of all links together
 	limits
 )
 
@@ -94,7 +96,10 @@ func AllLimits() (all []Limit) {
 	return all
 }
 
-var limitNames = [limits]string{"requests", "opening", "subscriptions_per_session", "announce_requests", "announcements_per_session", "subscriptions", "path_length"}
+var limitNames = [limits]string{
+	"requests", "opening", "subscriptions_per_session", "announce_requests", "announcements_per_session", "subscriptions", "path_length",
+	"peer_streams", "link_memory",
+}
 
 // Limited counts refusals by limit.
 type Limited struct{ by [limits]atomic.Uint64 }

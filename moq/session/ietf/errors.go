@@ -78,6 +78,9 @@ var (
 
 // requestCode returns the code and text to refuse a request with.
 func requestCode(err error) (moqt.RequestCode, string) {
+	if peering.Overloaded(err) {
+		err = errTooMuch
+	}
 	for _, c := range requestCodes {
 		if errors.Is(err, c.err) {
 			return c.code, c.err.Error()
@@ -113,6 +116,10 @@ func (s *Session) modelError(err error) error {
 	switch {
 	case core.Ended(err):
 		return moq.ErrClosed
+	case peering.Overloaded(err):
+		return err
+	case errors.As(err, &refused) && refused.Code == moqt.ExcessiveLoad:
+		return fmt.Errorf("%w: %w", errTooMuch, &core.StreamError{Code: core.StreamOverloaded, Coded: true, Remote: true})
 	case errors.As(err, &refused) && refused.Code == moqt.OtherRequestCode && refused.Number == httpNotFound:
 		return moq.ErrNotFound
 	case errors.As(err, &refused):

@@ -43,12 +43,13 @@ func (s *Session) settleStreams(ctx context.Context) error {
 
 // open implements requests.
 func (t *streams) open(ctx context.Context, ask func(id uint64) moqt.Message) (exchange, error) {
-	stream, err := t.s.peer.OpenRequest(ctx)
+	first := ask(0)
+	stream, err := t.openFor(ctx, first)
 	if err != nil {
 		return nil, fmt.Errorf("open stream: %w", err)
 	}
 	x := t.s.exchangeOn(stream, t.newID())
-	_, x.offer = ask(0).(moqt.Publish)
+	_, x.offer = first.(moqt.Publish)
 	stop := context.AfterFunc(ctx, x.cancel)
 	defer stop()
 	if err := x.send(ask(x.number)); err != nil { // in one piece, as an incomplete request could block others
@@ -56,6 +57,17 @@ func (t *streams) open(ctx context.Context, ask func(id uint64) moqt.Message) (e
 		return nil, fmt.Errorf("send request: %w", err)
 	}
 	return x, nil
+}
+
+// openFor opens the stream of a request. Those for which no viewer waits can wait for credit.
+func (t *streams) openFor(ctx context.Context, m moqt.Message) (core.Stream, error) {
+	switch m.(type) {
+	case moqt.Subscribe:
+		return t.s.peer.OpenRequest(ctx, peering.Lasting)
+	case moqt.Fetch:
+		return t.s.peer.OpenRequest(ctx, peering.Brief)
+	}
+	return t.s.peer.Conn.OpenStream(ctx)
 }
 
 func (t *streams) newID() uint64 { return t.next.Add(2) - 2 }

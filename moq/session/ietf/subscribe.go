@@ -68,7 +68,6 @@ func (s *Session) room() (give func(), ok bool) {
 	}
 	if !s.peer.TakeSubscription() {
 		s.subscriptions.Give()
-		s.peer.Counters().Limited.Over(core.LimitAll)
 		return nil, false
 	}
 	return func() {

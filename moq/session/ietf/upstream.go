@@ -93,6 +93,7 @@ func (u *upstream) pull(ctx context.Context, w *moq.TrackWriter, want moq.Demand
 		if ctx.Err() == nil && err == errUnwanted {
 			return false, nil
 		}
+		u.s.peer.Avoid(u.watchdog, u.s.modelError(err))
 		return false, err
 	}
 	defer u.s.aliases.remove(p.alias)

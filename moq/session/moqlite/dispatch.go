@@ -144,12 +144,8 @@ func (s *Session) refuse(q *request, err error) {
 // limit refuses a request that exceeds a limit.
 func (s *Session) limit(stream core.Stream, l core.Limit) {
 	s.peer.Counters().Limited.Over(l)
-	code := core.StreamNoCapacity
-	if l == core.LimitAll {
-		code = core.StreamOverloaded
-	}
-	stream.Reset(code)
-	stream.Stop(code)
+	stream.Reset(core.StreamNoCapacity)
+	stream.Stop(core.StreamNoCapacity)
 }
 
 // reject refuses a request with the code for err.

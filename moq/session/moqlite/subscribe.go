@@ -23,7 +23,8 @@ func (s *Session) serveSubscribe(ctx context.Context, q *request) {
 	}
 	defer s.unclaim(m.ID)
 	if !s.peer.TakeSubscription() {
-		s.limit(q, core.LimitAll)
+		q.Reset(core.StreamOverloaded)
+		q.Stop(core.StreamOverloaded)
 		return
 	}
 	defer s.peer.GiveSubscription()

@@ -105,7 +105,7 @@ func (s *Session) presentToken(ctx context.Context, token string) (left time.Dur
 	if !s.peerRenews {
 		return 0, renewal.ErrUnsupported
 	}
-	stream, err := s.peer.OpenRequest(ctx)
+	stream, err := s.peer.Conn.OpenStream(ctx)
 	if err != nil {
 		return 0, fmt.Errorf("open token stream: %w", err)
 	}

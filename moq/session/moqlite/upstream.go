@@ -71,14 +71,18 @@ func (u *upstream) Fetch(key moq.TrackKey, g *moq.GroupWriter, frame uint64, pri
 	return stop
 }
 
-// request opens a stream and sends a request. It waits for credit as long as for an answer.
+// request opens a stream and sends a request. It waits for credit at most as long as for an answer.
 func (s *Session) request(ctx context.Context, kind lite.BidiStream, class core.Class, body func(b []byte) []byte) (core.Stream, error) {
 	if s.peer.GoneAway.Load() {
 		return nil, moq.ErrGoingAway
 	}
 	ctx, cancel := context.WithTimeoutCause(ctx, s.peer.Limits.Request, moq.ErrTimeout)
 	defer cancel()
-	stream, err := s.peer.OpenRequest(ctx)
+	span := peering.Brief
+	if class == core.ClassSubscribe {
+		span = peering.Lasting
+	}
+	stream, err := s.peer.OpenRequest(ctx, span)
 	if err != nil {
 		return nil, fmt.Errorf("open stream: %w", cmp.Or(context.Cause(ctx), err))
 	}
@@ -112,6 +116,7 @@ func (u *upstream) run(ctx context.Context, w *moq.TrackWriter) (err error) {
 	keep := func() time.Duration { return keepIdle(w.Track()) }
 	return ingress.Supply(ctx, w, keep, wanted, func(d moq.Demand) (over bool, err error) {
 		over, err = u.subscribe(ctx, w, d)
+		u.s.peer.Avoid(u.watchdog, err)
 		switch {
 		case errors.Is(err, errUnserved) && !closed(described):
 			// A relay has replaced a publisher that did not answer. It asks the new one for the info,
@@ -188,6 +193,7 @@ func (u *upstream) describe(ctx context.Context, w *moq.TrackWriter) <-chan stru
 		}
 		if err != nil {
 			u.s.peer.CountTimeout(err)
+			u.s.peer.Avoid(u.watchdog, err)
 			u.s.breakOff(w, err)
 		}
 	})

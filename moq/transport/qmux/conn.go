@@ -28,9 +28,7 @@ type Conn struct {
 	work  chan struct{} // the writer has something to do
 	rearm chan struct{} // the deadlines of keepTime have changed
 
-	acceptBidi chan *stream
-	acceptUni  chan *recvStream
-	datagrams  chan []byte
+	datagrams chan []byte
 
 	bytesSent, bytesReceived, datagramsDropped atomic.Uint64
 
@@ -58,6 +56,11 @@ type Conn struct {
 	peerOpened [2]uint64 // streams the peer opened
 	peerLimit  [2]uint64 // streams the peer may open
 	freed      [2]uint64 // slots to be granted again
+	slots      [2]uint64 // streams the peer may have open
+	mostSends  int       // see maxSends
+
+	acceptBidi acceptQueue[stream]
+	acceptUni  acceptQueue[recvStream]
 
 	credit   sendCredit // of the whole connection
 	window   recvWindow
@@ -79,19 +82,18 @@ var _ core.Conn = (*Conn)(nil)
 func New(pipe Pipe, cfg Config) *Conn {
 	cfg = cfg.withDefaults()
 	c := &Conn{
-		pipe:       pipe,
-		cfg:        cfg,
-		ready:      make(chan struct{}),
-		work:       make(chan struct{}, 1),
-		rearm:      make(chan struct{}, 1),
-		acceptBidi: make(chan *stream, cfg.MaxStreams),
-		acceptUni:  make(chan *recvStream, cfg.MaxUniStreams),
-		datagrams:  make(chan []byte, maxDatagrams),
-		sends:      make(map[uint64]*sendStream),
-		recvs:      make(map[uint64]*recvStream),
-		peerLimit:  [2]uint64{uint64(cfg.MaxStreams), uint64(cfg.MaxUniStreams)},
-		window:     recvWindow{limit: uint64(cfg.ConnWindow)},
+		pipe:      pipe,
+		cfg:       cfg,
+		ready:     make(chan struct{}),
+		work:      make(chan struct{}, 1),
+		rearm:     make(chan struct{}, 1),
+		datagrams: make(chan []byte, maxDatagrams),
+		sends:     make(map[uint64]*sendStream),
+		recvs:     make(map[uint64]*recvStream),
+		peerLimit: [2]uint64{uint64(cfg.MaxStreams), uint64(cfg.MaxUniStreams)},
+		window:    recvWindow{limit: uint64(cfg.ConnWindow)},
 	}
+	c.slots, c.mostSends = c.peerLimit, maxSends
 	c.throttle, _ = pipe.(throttled)
 	c.writable.L = &c.mu
 	c.ctx, c.end = context.WithCancelCause(context.Background())

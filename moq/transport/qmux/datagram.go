@@ -59,7 +59,19 @@ func (c *Conn) receiveDatagramLocked(f wire.Datagram) error {
 
 // ReceiveDatagram implements [core.Conn].
 func (c *Conn) ReceiveDatagram(ctx context.Context) ([]byte, error) {
-	return accept(ctx, c.ctx, c.datagrams)
+	select {
+	case p := <-c.datagrams: // what came before the end is still there to be had
+		return p, nil
+	default:
+	}
+	select {
+	case p := <-c.datagrams:
+		return p, nil
+	case <-ctx.Done():
+		return nil, context.Cause(ctx)
+	case <-c.ctx.Done():
+		return nil, context.Cause(c.ctx)
+	}
 }
 
 // DatagramsDropped returns how many datagrams were dropped, in both directions, because of a full

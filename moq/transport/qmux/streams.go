@@ -1,8 +1,10 @@
 package qmux
 
 import (
+	"cmp"
 	"context"
 
+	"github.com/moqmesh/moqmesh/internal/gate"
 	"github.com/moqmesh/moqmesh/moq/session/core"
 	"github.com/moqmesh/moqmesh/moq/transport/internal/fairqueue"
 	wire "github.com/moqmesh/moqmesh/moq/wire/qmux"
@@ -44,6 +46,36 @@ func (c *Conn) OpenStream(ctx context.Context) (core.Stream, error) {
 	}
 }
 
+// TryOpenStream is OpenStream, but returns [core.ErrNoCredit] instead of waiting.
+func (c *Conn) TryOpenStream() (core.Stream, error) {
+	s, _, err := c.openBidi()
+	if s == nil {
+		return nil, cmp.Or(err, core.ErrNoCredit)
+	}
+	return s, nil
+}
+
+// GrantStreams lets the peer have n streams of each kind open, if [Config] allows it fewer. We can then have as many.
+func (c *Conn) GrantStreams(n int) {
+	c.mu.Lock()
+	defer c.mu.Unlock()
+	for k, had := range c.slots {
+		if n > 0 && uint64(n) > had {
+			c.slots[k] = uint64(n)
+			c.allowLocked(kind(k), uint64(n)-had)
+		}
+	}
+	c.mostSends = max(c.mostSends, 3*n) // our streams of both kinds, and the peer's bidirectional ones
+	c.openWait.Open()
+}
+
+// UniStreamCredit returns how many more unidirectional streams the peer allows now, which is known once c is ready.
+func (c *Conn) UniStreamCredit() (n uint64, known bool) {
+	c.mu.Lock()
+	defer c.mu.Unlock()
+	return c.openLimit[uni] - c.opened[uni], c.peer != nil
+}
+
 // openBidi opens a stream, or returns what to wait for.
 func (c *Conn) openBidi() (*stream, <-chan struct{}, error) {
 	c.mu.Lock()
@@ -77,7 +109,7 @@ func (c *Conn) OpenUniStream() (core.SendStream, error) {
 }
 
 func (c *Conn) mayOpenLocked(k kind) bool {
-	return c.opened[k] < c.openLimit[k] && len(c.sends) < maxSends
+	return c.opened[k] < c.openLimit[k] && len(c.sends) < c.mostSends
 }
 
 func (c *Conn) openIDLocked(k kind) uint64 {
@@ -88,7 +120,7 @@ func (c *Conn) openIDLocked(k kind) uint64 {
 
 // AcceptStream implements [core.Conn].
 func (c *Conn) AcceptStream(ctx context.Context) (core.Stream, error) {
-	s, err := accept(ctx, c.ctx, c.acceptBidi)
+	s, err := c.acceptBidi.take(ctx, c)
 	if err != nil {
 		return nil, err
 	}
@@ -97,27 +129,43 @@ func (c *Conn) AcceptStream(ctx context.Context) (core.Stream, error) {
 
 // AcceptUniStream implements [core.Conn].
 func (c *Conn) AcceptUniStream(ctx context.Context) (core.ReceiveStream, error) {
-	s, err := accept(ctx, c.ctx, c.acceptUni)
+	s, err := c.acceptUni.take(ctx, c)
 	if err != nil {
 		return nil, err
 	}
 	return s, nil
 }
 
-// accept takes from queue until ctx or the connection ends.
-func accept[T any](ctx, conn context.Context, queue <-chan T) (v T, err error) {
-	select {
-	case v = <-queue: // what came before the end is still there to be had
-		return v, nil
-	default:
-	}
-	select {
-	case v = <-queue:
-		return v, nil
-	case <-ctx.Done():
-		return v, context.Cause(ctx)
-	case <-conn.Done():
-		return v, context.Cause(conn)
+// acceptQueue has the peer's streams of one kind until they are accepted. Conn.mu guards it.
+type acceptQueue[T any] struct {
+	streams []*T
+	added   gate.Gate
+}
+
+func (q *acceptQueue[T]) addLocked(s *T) {
+	q.streams = append(q.streams, s)
+	q.added.Open()
+}
+
+// take waits for a stream until ctx or the connection ends. What came before the end is still there to be had.
+func (q *acceptQueue[T]) take(ctx context.Context, c *Conn) (*T, error) {
+	for {
+		ended := cmp.Or(context.Cause(ctx), context.Cause(c.ctx))
+		c.mu.Lock()
+		if s, ok := pop(&q.streams); ok {
+			c.mu.Unlock()
+			return s, nil
+		}
+		added := q.added.Next()
+		c.mu.Unlock()
+		if ended != nil {
+			return nil, ended
+		}
+		select {
+		case <-added:
+		case <-ctx.Done():
+		case <-c.ctx.Done():
+		}
 	}
 }
 
@@ -156,12 +204,16 @@ func (c *Conn) freeLocked(id uint64) {
 	if c.ours(id) || c.sends[id] != nil || c.recvs[id] != nil {
 		return
 	}
-	k := kindOf(id)
+	c.allowLocked(kindOf(id), 1)
+}
+
+// allowLocked lets the peer open n more streams of a kind.
+func (c *Conn) allowLocked(k kind, n uint64) {
 	if c.cfg.Version == wire.Legacy {
-		c.peerLimit[k]++
+		c.peerLimit[k] += n
 		return
 	}
-	c.freed[k]++
+	c.freed[k] += n
 	c.wakeWriterLocked()
 }
 
@@ -207,19 +259,19 @@ func (c *Conn) knowLocked(id uint64) error {
 	return nil
 }
 
-// openedByPeerLocked queues a new stream for Accept. The queue has room for as
-// many as the peer may have open, and a slot is free again only after Accept.
+// openedByPeerLocked queues a new stream for Accept. The queue has at most as
+// many as the peer may have open, as a slot is free again only after Accept.
 func (c *Conn) openedByPeerLocked(id uint64) {
 	if kindOf(id) == uni {
 		s := new(recvStream)
 		c.addRecvLocked(s, id)
-		c.acceptUni <- s
+		c.acceptUni.addLocked(s)
 		return
 	}
 	s := new(stream)
 	c.addSendLocked(&s.sendStream, id)
 	c.addRecvLocked(&s.recvStream, id)
-	c.acceptBidi <- s
+	c.acceptBidi.addLocked(s)
 }
 
 // releaseLocked returns n bytes of connection credit to the peer.

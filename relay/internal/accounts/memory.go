@@ -17,6 +17,9 @@ const (
 	announcementMemory = 4 << 10
 )
 
+// SubscriptionsIn returns how many subscriptions fit into an amount of memory.
+func SubscriptionsIn(bytes int64) int64 { return bytes / subscriptionMemory }
+
 const (
 	codeUnavailable = session.SessionCode(64 + http.StatusServiceUnavailable)
 	outOfMemory     = "the relay is out of memory, and this account has its share"

@@ -72,6 +72,13 @@ func (w *Watchdog) over() {
 	}
 }
 
+// Refused tells the origin that there is no room for the broadcast on this route, which is then avoided like a silent one.
+func (w *Watchdog) Refused() {
+	if w != nil {
+		w.n.Unanswered(time.Now(), w.path)
+	}
+}
+
 // lose is called when requests have waited too long.
 func (w *Watchdog) lose() {
 	w.mu.Lock()

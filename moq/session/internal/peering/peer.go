@@ -56,9 +56,13 @@ type Peer struct {
 
 	decisions decisions // that a new token can reverse
 
+	isLink       bool         // see core.Config.IsLink; set by Serve
+	credit       credit       // for the streams of our requests
+	groupStreams groupStreams // of the peer's subscriptions
+
 	replayFetches chan struct{} // a token for each fetch of a replay that we have open
 
-	warnSilent, warnSurplus, warnFlattened, warnNoStream sync.Once
+	warnSilent, warnSurplus, warnFlattened, warnNoStream, warnNoMemory sync.Once
 }
 
 // Init sets up a peer that has connected. Groups are sent over sending, which is conn or a wrapper
@@ -133,6 +137,11 @@ func (p *Peer) admit(access core.Access) {
 	p.Watches.SetMost(int64(l.AnnounceRequests))
 	p.HalfOpen = NewHalfOpen(l.Opening)
 	p.Streams = NewStreams(p.Conn, l.Requests+l.Subscriptions, l.OpenGroups, l.Opening)
+	p.isLink = p.Config.IsLink != nil && p.Config.IsLink()
+	if p.isLink {
+		p.Streams.grantTo(p.Conn)
+		p.groupStreams.watch(p.Conn)
+	}
 }
 
 // Fail closes the connection with the code for err.
@@ -265,17 +274,12 @@ func (p *Peer) Silent(path string) {
 	p.warnSilent.Do(func() { p.Log.Warn("peer leaves requests unanswered", "broadcast", path) })
 }
 
-// OpenRequest opens the stream of a request. The first time that this is given up after more than a moment, it logs that
-// the peer's limit on streams is the cause.
-func (p *Peer) OpenRequest(ctx context.Context) (core.Stream, error) {
-	began := time.Now()
-	stream, err := p.Conn.OpenStream(ctx)
-	if err != nil && !core.Ended(err) && time.Since(began) >= time.Second {
-		p.warnNoStream.Do(func() {
-			p.Log.Warn("peer allows no more streams, so further tracks cannot be requested", "cure", "raise quic.max_streams at both ends")
-		})
+// Avoid moves the watchdog's broadcast to another route, if there is one, when err says that this link has no room for it.
+// Call it before the track is ended with err.
+func (p *Peer) Avoid(w *ingress.Watchdog, err error) {
+	if p.isLink && Overloaded(err) {
+		w.Refused()
 	}
-	return stream, err
 }
 
 // Surplus counts a refused announcement, and logs the first. Most protocols have no way to tell the

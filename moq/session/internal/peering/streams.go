@@ -35,6 +35,14 @@ func NewStreams(conn any, requests, groups, opening int) *Streams {
 	return s
 }
 
+// grantTo has the transport allow the peer a stream for each request that we answer, and as many for groups. Its own limit
+// is for strangers, since it is set before the peer has identified itself.
+func (s *Streams) grantTo(conn core.Conn) {
+	if c, ok := conn.(interface{ GrantStreams(n int) }); ok {
+		c.GrantStreams(s.requests + s.spare)
+	}
+}
+
 // Subscribed sets the number of our subscriptions. The limit does not decrease, as groups of
 // earlier subscriptions may still arrive.
 func (s *Streams) Subscribed(now int) {
