@@ -6,11 +6,13 @@ import (
 	"net"
 	"os"
 	"runtime"
+	"strings"
 
 	"github.com/quic-go/quic-go"
 	"github.com/quic-go/quic-go/qlog"
 
 	"github.com/moqmesh/moqmesh/internal/certs"
+	"github.com/moqmesh/moqmesh/internal/quicbuild"
 	"github.com/moqmesh/moqmesh/moq/transport"
 	"github.com/moqmesh/moqmesh/relay/conf"
 	"github.com/moqmesh/moqmesh/relay/internal/sessions"
@@ -41,7 +43,7 @@ func (r *Relay) takeQUIC(pc net.PacketConn, cfg *conf.Relay) (err error) {
 		return err
 	}
 	r.log.Info("listening", "addr", r.quic.Addr().String(), "kind", "quic", "sockets", r.quic.Sockets())
-	logCongestion(r.log, cfg.QUIC)
+	logBuild(r.log, cfg.QUIC)
 	return nil
 }
 
@@ -81,12 +83,12 @@ func congestion(c conf.QUIC) transport.Congestion {
 	return transport.CongestionDelay
 }
 
-// logCongestion logs the congestion control in use, and warns if it is not the configured one.
-func logCongestion(log *slog.Logger, c conf.QUIC) {
-	if congestion(c) == transport.CongestionDelay && !transport.DelayBased() {
-		log.Warn("congestion control", "kind", "loss",
-			"reason", "this program was built without make; live video will be late on networks that lose packets")
-		return
+// logBuild logs the congestion control in use, and warns of all that unmodified quic-go lacks.
+func logBuild(log *slog.Logger, c conf.QUIC) {
+	if quicbuild.Unmodified() {
+		c.Congestion = "loss"
+		log.Warn("this program was built without make, with unmodified quic-go", "lacks", strings.Join(quicbuild.Additions(), ", "),
+			"cure", "install a package, run make build, or see build/quic/README.md")
 	}
 	log.Info("congestion control", "kind", string(c.Congestion))
 }

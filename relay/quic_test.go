@@ -1,8 +1,11 @@
 package relay
 
 import (
+	"strings"
 	"testing"
 
+	"github.com/moqmesh/moqmesh/internal/quicbuild"
+	"github.com/moqmesh/moqmesh/internal/test/testlog"
 	"github.com/moqmesh/moqmesh/relay/conf"
 )
 
@@ -17,6 +20,22 @@ func TestUDPSockets(t *testing.T) {
 	} {
 		if got := udpSockets(conf.QUIC{Sockets: c.setting}, c.system, c.cores); got != c.want {
 			t.Errorf("%+v: %d sockets", c, got)
+		}
+	}
+}
+
+// TestLogBuild: a build with unmodified quic-go says all that it lacks, also if New Reno was asked for. Ours says nothing.
+func TestLogBuild(t *testing.T) {
+	for _, setting := range []conf.Congestion{"delay", "loss"} {
+		var l testlog.Log
+		logBuild(l.Logger(), conf.QUIC{Congestion: setting})
+		for _, name := range quicbuild.Additions() {
+			if strings.Contains(l.String(), name) != quicbuild.Unmodified() {
+				t.Errorf("%s: %q in the log:\n%s", setting, name, l.String())
+			}
+		}
+		if loss := setting == "loss" || quicbuild.Unmodified(); strings.Contains(l.String(), "kind=loss") != loss {
+			t.Errorf("%s: the wrong kind in the log:\n%s", setting, l.String())
 		}
 	}
 }

@@ -15,6 +15,7 @@ import (
 	"github.com/quic-go/quic-go"
 	"github.com/quic-go/quic-go/http3"
 
+	"github.com/moqmesh/moqmesh/internal/quicbuild"
 	"github.com/moqmesh/moqmesh/moq/session/core"
 )
 
@@ -65,7 +66,8 @@ type ListenConfig struct {
 // minimum for QUIC (RFC 9000 §14).
 const firstPackets = 1200
 
-// DefaultQUIC returns a configuration suitable for a relay.
+// DefaultQUIC returns a configuration suitable for a relay. With unmodified quic-go it turns MTU discovery off: that
+// never lowers its packet size, so media would stop for good when a path moves into a tunnel.
 func DefaultQUIC() *quic.Config {
 	return &quic.Config{
 		MaxIdleTimeout:                   10 * time.Second,
@@ -75,6 +77,7 @@ func DefaultQUIC() *quic.Config {
 		EnableDatagrams:                  true,
 		EnableStreamResetPartialDelivery: true,
 		InitialPacketSize:                firstPackets,
+		DisablePathMTUDiscovery:          quicbuild.Unmodified(),
 	}
 }
 

@@ -39,8 +39,8 @@ func TestNarrowPath(t *testing.T) {
 				t.Errorf("%d of %d bytes, %v", len(b), len(payload), err)
 			}
 		}
-		if p.net.Dropped() == 0 {
-			t.Error("nobody looked for larger packets")
+		if probed := p.net.Dropped() > 0; probed != DelayBased() {
+			t.Errorf("somebody looked for larger packets: %v, though only our quic-go can return to small ones", probed)
 		}
 	})
 }
@@ -51,7 +51,9 @@ func TestLargeDatagrams(t *testing.T) {
 	for _, mtu := range []int{0, tunnel} {
 		t.Run(fmt.Sprint(mtu), func(t *testing.T) {
 			eachScheme(t, func(t *testing.T, scheme string) {
-				p := join(t, scheme, simlink.Line{Delay: 20 * time.Millisecond, MTU: mtu}, nil)
+				conf := DefaultQUIC()
+				conf.DisablePathMTUDiscovery = false // unmodified quic-go has to be told
+				p := join(t, scheme, simlink.Line{Delay: 20 * time.Millisecond, MTU: mtu}, conf)
 				ctx, cancel := context.WithTimeout(t.Context(), 3*time.Second)
 				defer cancel()
 				go func() {

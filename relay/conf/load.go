@@ -39,7 +39,9 @@ From a file, which "moqmesh check" validates:
   moqmesh-relay relay.toml`
 
 func schema() *config.Schema[Relay] {
-	return config.New(Default(), config.Options{
+	documented := Default()
+	documented.QUIC.MTUDiscovery = true // so that all builds have the same help; settle applies this build's default
+	return config.New(documented, config.Options{
 		Program: "moqmesh-relay", Version: Build, Prefix: "MOQ_",
 		Summary:     "moqmesh-relay is a Media over QUIC relay.",
 		Example:     example,
@@ -107,6 +109,9 @@ func settle(r *Relay, rep *Report) {
 	_, chosen := rep.Origins["listen.bind"]
 	if !chosen && (r.Listen.TCP != ListenTCP{} || r.Listen.Unix.Bind != "") {
 		r.Listen.Bind = ""
+	}
+	if _, chosen := rep.Origins["quic.mtu_discovery"]; !chosen {
+		r.QUIC.MTUDiscovery = Default().QUIC.MTUDiscovery
 	}
 	if _, chosen := rep.Origins["admission.clear"]; !chosen {
 		r.Admission.Clear = min(r.Admission.Clear, r.Admission.Busy*clearShare)

@@ -16,6 +16,7 @@ import (
 	"github.com/google/go-cmp/cmp/cmpopts"
 
 	"github.com/moqmesh/moqmesh/internal/config"
+	"github.com/moqmesh/moqmesh/internal/quicbuild"
 )
 
 // sources is a configuration in memory: one file, an environment, arguments.
@@ -124,6 +125,9 @@ func TestPrecedenceOfEveryBool(t *testing.T) {
 func checkBool(t *testing.T, k config.Key, values []int) {
 	t.Helper()
 	s, want := sources{args: minimal, env: map[string]string{}}, k.Default
+	if k.Name == "quic.mtu_discovery" {
+		want = fmt.Sprint(!quicbuild.Unmodified())
+	}
 	for i, v := range values {
 		if v == 0 {
 			continue
@@ -473,3 +477,19 @@ func TestFileAfterAFlag(t *testing.T) {
 }
 
 func noEnv(string) (string, bool) { return "", false }
+
+// TestMTUDiscoveryNeedsTheFallback: a build that cannot return to small packets uses large ones only when it is told to.
+func TestMTUDiscoveryNeedsTheFallback(t *testing.T) {
+	safe := !quicbuild.Unmodified()
+	if Default().QUIC.MTUDiscovery != safe {
+		t.Errorf("the default is %v", !safe)
+	}
+	for setting, want := range map[string]bool{
+		"": safe, "quic.mtu_discovery = true": true, "quic.mtu_discovery = false": false, "server.quic.mtu_discovery = true": true,
+	} {
+		r, _ := mustLoad(t, sources{file: "listen.tls.generate = ['a']\nauth.public = '**'\n" + setting})
+		if r.QUIC.MTUDiscovery != want {
+			t.Errorf("%q: MTU discovery is %v", setting, !want)
+		}
+	}
+}

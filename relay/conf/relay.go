@@ -6,6 +6,7 @@ import (
 	"github.com/moqmesh/moqmesh/internal/certs"
 	"github.com/moqmesh/moqmesh/internal/config"
 	"github.com/moqmesh/moqmesh/internal/logging"
+	"github.com/moqmesh/moqmesh/internal/quicbuild"
 )
 
 // Relay is the configuration of one relay. [Default] gives the values that
@@ -137,7 +138,7 @@ type QUIC struct {
 	Sockets       uint64        `key:"sockets" help:"UDP sockets that share listen.bind and the work of receiving, on Linux; 0 = one for every 4 usable cores, at most 32"`
 	IdleTimeout   time.Duration `key:"idle_timeout" help:"close a silent connection after this long; 0 = never"`
 	KeepAlive     time.Duration `key:"keep_alive" help:"ping interval of an idle connection; 0 = off"`
-	MTUDiscovery  bool          `key:"mtu_discovery" help:"use packets larger than 1200 bytes where the path allows it"`
+	MTUDiscovery  bool          `key:"mtu_discovery" help:"use packets larger than 1200 bytes where the path allows it; off by default in programs that were not built with make, which cannot return to small packets"`
 	Congestion    Congestion    `key:"congestion_control" help:"what congestion control reacts to: longer round trips (delay) or lost packets (loss); programs that were not built with make always use loss"`
 	ReceiveWindow config.Bytes  `key:"receive_window" help:"flow control: bytes that a peer may send on all streams of a connection before this relay has read them"`
 	// The zero values leave the choice to the QUIC library.
@@ -269,7 +270,7 @@ func Default() Relay {
 			WebSocket: WebSocket{Enabled: true, Delay: 200 * time.Millisecond},
 		},
 		QUIC: QUIC{
-			MaxStreams: 10000, GSO: true, MTUDiscovery: true, IdleTimeout: 10 * time.Second, KeepAlive: 3 * time.Second,
+			MaxStreams: 10000, GSO: true, MTUDiscovery: !quicbuild.Unmodified(), IdleTimeout: 10 * time.Second, KeepAlive: 3 * time.Second,
 			Congestion: "delay", ReceiveWindow: 64 << 20,
 		},
 		Cluster: Cluster{MaxHops: 32, Probes: true, DNS: ClusterDNS{Interval: 5 * time.Second}},
