@@ -37,6 +37,7 @@ func Settings() service.Settings[conf.Config] {
 			return append(c.CheckFiles(ctx), c.CheckLimits()...)
 		},
 		Warnings: func(c conf.Config) config.Problems { return expiry.Expired(c.Connect.Tokens()) },
+		Advice:   func(c conf.Config) config.Problems { return c.ServerTLS().Advice() },
 		URLHint:  service.ConnectHint,
 	}
 }

@@ -26,6 +26,7 @@ func Settings() service.Settings[server.Config] {
 		Validate: func(c *server.Config, _ *config.Report) config.Problems { return c.Validate() },
 		Check:    func(ctx context.Context, c server.Config) config.Problems { return c.CheckFiles(ctx) },
 		Warnings: func(c server.Config) config.Problems { return expiry.Expired(c.Connect.Tokens()) },
+		Advice:   server.Config.Advice,
 		URLHint:  service.ConnectHint,
 	}
 }

@@ -27,6 +27,7 @@ func Settings() service.Settings[Config] {
 		Validate: func(c *Config, _ *config.Report) config.Problems { return c.Validate() },
 		Check:    checkFiles,
 		Warnings: func(c Config) config.Problems { return expiry.Expired(c.tokens()) },
+		Advice:   func(c Config) config.Problems { return c.serverTLS().Advice() },
 		URLHint:  urlHint,
 	}
 }

@@ -37,6 +37,7 @@ func Settings() service.Settings[Control] {
 		Schema: schema(), What: "a control API", Check: checkFiles,
 		Validate: func(c *Control, _ *config.Report) config.Problems { return c.problems() },
 		Logging:  func(c Control) logging.Config { return c.Log },
+		Advice:   func(c Control) config.Problems { return c.ServerTLS().Advice() },
 		URLHint:  func(string) string { return "give a relay as --relays URL, or a database as --store URL" },
 	}
 }

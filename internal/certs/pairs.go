@@ -2,6 +2,7 @@ package certs
 
 import (
 	"crypto/tls"
+	"crypto/x509"
 	"errors"
 	"fmt"
 	"log/slog"
@@ -21,13 +22,16 @@ func parsePair(cert, key []byte, file string, log *slog.Logger) (*tls.Certificat
 }
 
 // parsePairs parses alternating certificates and keys, as ordered by pairLocations. One invalid pair makes all invalid,
-// so that no name loses its certificate.
+// so that no name loses its certificate. They are a server's, so RSA keys are logged.
 func parsePairs(locations []string, docs [][]byte, log *slog.Logger) ([]*tls.Certificate, error) {
 	var pairs []*tls.Certificate
 	for i := 0; i < len(docs); i += 2 {
 		pair, err := parsePair(docs[i], docs[i+1], locations[i], log)
 		if err != nil {
 			return nil, fmt.Errorf("certificate %s with key %s: %w", locations[i], locations[i+1], err)
+		}
+		if pair.Leaf.PublicKeyAlgorithm == x509.RSA {
+			log.Warn("a certificate has "+rsaCost, "source", locations[i], "cure", rsaCure)
 		}
 		pairs = append(pairs, pair)
 	}

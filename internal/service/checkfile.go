@@ -59,6 +59,9 @@ func (s Settings[C]) check(ctx context.Context, file checkedFile, host bool) res
 		found = nil
 	} else if !report.Unread {
 		found = append(found, report.Locate(s.Check(ctx, cfg))...)
+		if s.Advice != nil {
+			report.Warnings = append(report.Warnings, report.Locate(s.Advice(cfg))...)
+		}
 	}
 	var problems config.Problems
 	for _, p := range found {

@@ -27,6 +27,8 @@ type Settings[C any] struct {
 
 	// Warnings reports what is wrong, but does not keep the program from starting.
 	Warnings func(C) config.Problems
+	// Advice adds warnings to "moqmesh check" only, about what the running program logs by itself.
+	Advice func(C) config.Problems
 	// Demand is what the program needs of its host.
 	Demand func(C) hostcheck.Demand
 	// URLHint says where a URL belongs that was given in place of the configuration file.

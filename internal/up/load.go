@@ -116,5 +116,6 @@ func Checker() service.Checker {
 		Check: func(ctx context.Context, s Settings) config.Problems {
 			return checkFiles(ctx, exampleServer(s, "/"))
 		},
+		Advice: func(s Settings) config.Problems { return s.tls().Advice() },
 	}
 }

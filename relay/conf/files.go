@@ -69,6 +69,14 @@ func EndedCertificates(r Relay, now time.Time) config.Problems {
 	return c.found
 }
 
+// rsaCertificates reports the listeners' certificates that make handshakes expensive.
+func rsaCertificates(r Relay) (found config.Problems) {
+	found.Add("listen.tls.cert", certs.CheckRSA(r.Listen.TLS.Cert...)...)
+	found.Add("web.https.cert", certs.CheckRSA(r.Web.HTTPS.Cert...)...)
+	found.Add("admin.cert", certs.CheckRSA(r.Admin.Cert)...)
+	return found
+}
+
 // valid leaves what it cannot read to MissingFiles.
 func (c *checker) valid(key string, certs []string, now time.Time) {
 	for _, name := range certs {

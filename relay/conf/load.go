@@ -71,7 +71,7 @@ func validate(r *Relay, rep *Report) config.Problems {
 // Settings describes the configuration to the programs of this module.
 func Settings() service.Settings[Relay] {
 	return service.Settings[Relay]{
-		Schema: schema(), Validate: validate, Check: checkFiles,
+		Schema: schema(), Validate: validate, Check: checkFiles, Advice: rsaCertificates,
 		Logging: func(r Relay) logging.Config { return r.Log },
 		Warnings: func(r Relay) config.Problems {
 			token := expiry.TokenFile("cluster.token", r.Cluster.Token)

@@ -52,6 +52,9 @@ func (c Config) serverTLS() servertls.Config {
 	return servertls.Config{Cert: c.TLS.Cert, Key: c.TLS.Key, ACME: c.TLS.ACME, Generate: c.TLS.Generate, Authority: c.ACME}
 }
 
+// Advice reports what "moqmesh check" only warns of.
+func (c Config) Advice() config.Problems { return c.serverTLS().Advice() }
+
 // CDN says how a CDN that verifies tokens itself is recognised.
 type CDN struct {
 	SecretFile string `key:"secret_file" help:"file with secrets, one a line; a request with one in the header Moqmesh-CDN-Secret may read everything, and its answer may be cached for everybody; reloaded when it changes"`

@@ -42,6 +42,12 @@ func (c Config) CheckFiles() (found config.Problems) {
 	return found
 }
 
+// Advice reports certificates that make handshakes expensive.
+func (c Config) Advice() (found config.Problems) {
+	found.Add("tls.cert", certs.CheckRSA(c.Cert...)...)
+	return found
+}
+
 // Certificates are those of a program's listeners. The zero value has none.
 type Certificates struct {
 	Store *certs.Store // nil = the listeners speak plain text

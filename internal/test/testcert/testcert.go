@@ -1,13 +1,15 @@
 // Package testcert makes certificates for tests: a throw-away authority, server and client certificates signed by it,
-// in memory or as PEM files. Keys are ECDSA P-256. Nothing here may be used outside tests.
+// in memory or as PEM files. Keys are ECDSA P-256 unless a request says otherwise. Nothing here may be used outside tests.
 //
 // Start from [NewCA]; [CA.Server] and [CA.Client] cover most tests, [CA.Issue] the rest.
 package testcert
 
 import (
+	"crypto"
 	"crypto/ecdsa"
 	"crypto/elliptic"
 	"crypto/rand"
+	"crypto/rsa"
 	"crypto/tls"
 	"crypto/x509"
 	"crypto/x509/pkix"
@@ -37,6 +39,8 @@ type Request struct {
 	NotBefore, NotAfter time.Time
 	// Usage is what the key may be used for.
 	Usage x509.ExtKeyUsage
+	// RSA asks for an RSA key of 2,048 bits.
+	RSA bool
 }
 
 // Cert is one issued certificate with its key.
@@ -79,7 +83,13 @@ func (ca *CA) Client(t testing.TB, name string) *Cert {
 // Issue signs the certificate that r describes.
 func (ca *CA) Issue(t testing.TB, r Request) *Cert {
 	t.Helper()
-	key := newKey(t)
+	var key crypto.Signer = newKey(t)
+	if r.RSA {
+		var err error
+		if key, err = rsa.GenerateKey(rand.Reader, 2048); err != nil {
+			t.Fatalf("generate key: %v", err)
+		}
+	}
 	leaf := sign(t, r.template(t), ca.Cert, key, ca.key)
 	der, err := x509.MarshalPKCS8PrivateKey(key)
 	if err != nil {
@@ -143,9 +153,9 @@ func (r Request) template(t testing.TB) *x509.Certificate {
 	return template
 }
 
-func sign(t testing.TB, template, parent *x509.Certificate, key, parentKey *ecdsa.PrivateKey) *x509.Certificate {
+func sign(t testing.TB, template, parent *x509.Certificate, key, parentKey crypto.Signer) *x509.Certificate {
 	t.Helper()
-	der, err := x509.CreateCertificate(rand.Reader, template, parent, &key.PublicKey, parentKey)
+	der, err := x509.CreateCertificate(rand.Reader, template, parent, key.Public(), parentKey)
 	if err != nil {
 		t.Fatalf("sign certificate: %v", err)
 	}
