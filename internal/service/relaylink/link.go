@@ -79,9 +79,9 @@ func New(ctx context.Context, cfg Config, opts Options) (*Link, error) {
 		cache.Share(opts.CacheCeiling, share.Account, l.noteDropped)
 	}
 	// Upstream keeps relays from routing each other's broadcasts through us. The short waits are for publishers' caches,
-	// which have what we missed for only 30 s.
+	// which have what we missed for only 30 s. Link grants a stream for each open group, where TCP would allow 100.
 	sessions := client.Config{
-		Origin: l.Origin, Upstream: true, Log: opts.Log, Initial: 250 * time.Millisecond, Max: 2 * time.Second,
+		Origin: l.Origin, Upstream: true, Link: true, Log: opts.Log, Initial: 250 * time.Millisecond, Max: 2 * time.Second,
 		Credentials: l.dialWith, RetryRefused: true, ExpireCache: true,
 		Limits: session.Limits{Subscriptions: maxRequests, Requests: maxRequests, Opening: maxRequests / 10},
 	}

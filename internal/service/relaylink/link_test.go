@@ -74,6 +74,50 @@ func TestRelayAsksForManyTracks(t *testing.T) {
 	}
 }
 
+// Each track that an archive records has an open group, and a client over TCP allows only 100 streams by default.
+func TestManyOpenGroupsOverTCP(t *testing.T) {
+	const tracks = 300
+	var work sync.WaitGroup
+	defer work.Wait()
+	ctx, cancel := context.WithTimeout(t.Context(), time.Minute)
+	defer cancel()
+	cfg, _, err := conf.Load([]string{
+		"--listen-tcp-bind", "127.0.0.1:0", "--auth-public", "**", "--internal-peer", "127.0.0.1", "--admission=false",
+	}, func(string) (string, bool) { return "", false }, os.ReadFile)
+	r := must(relay.New(must(cfg, err), relay.Options{}))
+	if err := r.Listen(ctx); err != nil {
+		t.Fatal(err)
+	}
+	work.Go(func() { _ = r.Run(ctx, ctx) }) // until ctx ends
+	join := func() *moq.Origin {
+		connect := Config{URLs: []string{"tcp://" + r.Addrs()["tcp"].String() + "/"}}
+		l := must(New(ctx, connect, Options{Publishes: true, Log: slog.New(slog.DiscardHandler)}))
+		work.Go(func() { l.Run(ctx) })
+		return l.Origin
+	}
+	source, archive := join(), join()
+	published := moq.NewBroadcast(source.Cache(), nil)
+	for i := range tracks {
+		w := must(published.Create(strconv.Itoa(i), moq.TrackInfo{Timescale: 1000}))
+		if err := must(w.Group(0)).WriteFrame(moq.Frame{}); err != nil {
+			t.Fatal(err)
+		}
+	}
+	source.Publish("cam", published)
+	archive.Appears(ctx, "cam", moq.Reader{})
+	b, _, err := archive.Find("cam", moq.Reader{})
+	if err != nil {
+		t.Fatal(err)
+	}
+	for i := range tracks {
+		sub := must(b.Subscribe(moq.TrackKey{Name: strconv.Itoa(i)}, moq.SubscribeOptions{}, nil))
+		defer sub.Close()
+		if _, ok, err := sub.NextGroup(ctx); !ok {
+			t.Fatalf("track %d of %d: %v", i+1, tracks, err)
+		}
+	}
+}
+
 func TestTokenOfNoMemberIsReported(t *testing.T) {
 	key := must(token.GenerateKey("ES256", "k", nil))
 	for _, member := range []bool{true, false} {
