@@ -23,6 +23,7 @@ import (
 	"github.com/moqmesh/moqmesh/internal/transcoded"
 	"github.com/moqmesh/moqmesh/moq"
 	"github.com/moqmesh/moqmesh/moq/client"
+	"github.com/moqmesh/moqmesh/moq/transport"
 )
 
 // dialRTMP connects an encoder that sends nothing, until the test ends.
@@ -143,9 +144,10 @@ func fillTranscoder(t *testing.T, r *round) {
 	awaitRendition(t, streams[2])
 }
 
-// awaitRendition waits for the first frame of a stream's transcoded video.
+// awaitRendition waits for the first frame of a stream's transcoded video. The client assumes a hidden broadcast without
+// an announcement, so find returns before a full relay has closed the session. Only then does the viewer come back.
 func awaitRendition(t *testing.T, s *stream) (b *moq.Broadcast, track string) {
-	_, b = s.find(t, transcoded.Path(s.Namespace))
+	c, b := s.find(t, transcoded.Path(s.Namespace))
 	first := func(track string) ([]byte, error) {
 		ctx, cancel := context.WithTimeout(t.Context(), refusalTimeout)
 		defer cancel()
@@ -155,12 +157,19 @@ func awaitRendition(t *testing.T, s *stream) (b *moq.Broadcast, track string) {
 		return nil, io.EOF
 	}
 	testproc.Eventually(t, "a rendition of "+s.Namespace, func() error {
+		if ended := context.Cause(c.open); ended != nil {
+			if _, full := transport.RetryAfter(ended); !full {
+				t.Fatalf("the session of the viewer of %s has ended: %v", s.Namespace, ended)
+			}
+			c, b = s.find(t, transcoded.Path(s.Namespace))
+			return fmt.Errorf("the relay has refused the viewer: %w", ended)
+		}
 		var catalog struct {
 			Video struct{ Renditions map[string]any }
 		}
 		content, err := first("catalog.json")
 		if err != nil {
-			return err
+			return fmt.Errorf("the transcoder's catalog: %w", err)
 		}
 		must(t, json.Unmarshal(content, &catalog))
 		for track = range catalog.Video.Renditions {
