@@ -210,6 +210,7 @@ func TestLinksAreHeldToTheMemory(t *testing.T) {
 		if counted := c.short.limited(t, "link_memory"); len(served) != fit || counted < refused {
 			t.Errorf("%s: %d tracks are served, %d refused and %d counted", c.prefix, len(served), refused, counted)
 		}
+		eventually(t, "refused tracks hold no memory", func() bool { return middle.linkSubscriptions.Taken() == int64(c.fit) })
 	}
 }
 
