@@ -26,6 +26,7 @@ var additions = []struct{ name, without string }{
 	{"measurement of inbound loss", "routes are priced by the loss against the direction of the media"},
 	{"detection of links that flow control limits", "a link counts as full only when it has a queue"},
 	{"fair shares of a full link", "one viewer's priority can starve the other broadcasts on the link"},
+	{"more streams for links", "`quic.max_streams` limits the tracks of a link over QUIC"},
 	{"the receive backlog", "a busy relay loses 5 to 8 % of the packets of a 200 Mbit/s link"},
 	{"retry hints in refused handshakes", "the viewers of a storm are not told when to return"},
 	{"shared frames", "each frame is copied and held once more for each viewer"},
