@@ -87,6 +87,9 @@ func (a *account) addStream(t *testing.T, name string, switches ...string) *stre
 	token := func(role string) string {
 		var issued struct{ Token string }
 		request := controlapi.Fields{"stream": created.ID, "ttl_s": 3600, "ends_at": time.Now().Add(time.Hour).Unix()}
+		if a.server.released {
+			delete(request, "ends_at")
+		}
 		_, err := a.api.Change(t.Context(), http.MethodPost, "/v1/tokens/"+role, request, &issued)
 		must(t, err)
 		return issued.Token

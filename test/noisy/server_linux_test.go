@@ -39,13 +39,14 @@ const (
 // children are the parts that "moqmesh up" starts.
 var children = []string{"relay", "ingest", "archive", "hls", "transcode", "control", "meter"}
 
-// server is "moqmesh up" under the cap.
+// server is a running "moqmesh up".
 type server struct {
 	up.Summary
 	process  *testproc.Process
-	cgroup   *testproc.MemoryCap // nil = none could be created
+	cgroup   *testproc.MemoryCap // nil = it has none
 	pids     map[string]int      // by part
 	internal map[string]string   // the addresses of the internal listeners, by part
+	released bool                // it runs the programs of release 0.4.0
 
 	mu    sync.Mutex
 	peaks map[string]uint64 // resident bytes by part, and of "all" together
@@ -53,14 +54,10 @@ type server struct {
 
 // startServer starts a server with further settings, and checks at the end of the test that it has stayed within the cap.
 func startServer(t *testing.T, settings string) *server {
-	testproc.Tool(t, "ffmpeg") // the transcoder has to get its share too
-	dir := t.TempDir()
-	s := &server{pids: make(map[string]int), internal: map[string]string{"front": testproc.FreeAddr(t)}, peaks: make(map[string]uint64)}
-	must(t, os.WriteFile(filepath.Join(dir, "up.toml"), fmt.Appendf(nil, "front.internal.listen = %q\n%s", s.internal["front"], settings), 0o600))
-	cmd := exec.Command(testproc.Program(t, "moqmesh"), "up", "--state", dir, "--json", "--srt-port=0", "--whip-port=0",
-		"--port="+testproc.FreePort(t), "--rtmp-port="+testproc.FreePort(t))
-	if cgroup, ok := testproc.NewMemoryCap(t, memoryCap); ok {
-		s.cgroup = &cgroup
+	front := testproc.FreeAddr(t)
+	cmd, dir := upCommand(t, testproc.Program(t, ""), fmt.Sprintf("front.internal.listen = %q\n%s", front, settings))
+	cgroup, capped := testproc.NewMemoryCap(t, memoryCap)
+	if capped {
 		cgroup.Confine(cmd)
 	} else {
 		cmd.Args = append(cmd.Args, "--memory=1GiB")
@@ -68,11 +65,33 @@ func startServer(t *testing.T, settings string) *server {
 			testtool.NotApplicable(t, "no cgroup can be created, so only the sum of the parts' resident memory is checked against the cap")
 		})
 	}
+	s := launch(t, cmd, dir)
+	s.internal["front"] = front
+	if capped {
+		s.cgroup = &cgroup
+	}
+	s.process.AwaitLog(t, "Memory budget: 1024 MiB")
+	t.Cleanup(func() { s.expectWithinCap(t) })
+	background(t, s.sampleMemory)
+	return s
+}
+
+// upCommand returns "moqmesh up" from a folder of programs, and its state folder, which has the settings.
+func upCommand(t *testing.T, programs, settings string) (cmd *exec.Cmd, dir string) {
+	testproc.Tool(t, "ffmpeg") // the transcoder has to get its share too
+	dir = t.TempDir()
+	must(t, os.WriteFile(filepath.Join(dir, "up.toml"), []byte(settings), 0o600))
+	return exec.Command(filepath.Join(programs, "moqmesh"), "up", "--state", dir, "--json", "--srt-port=0", "--whip-port=0",
+		"--port="+testproc.FreePort(t), "--rtmp-port="+testproc.FreePort(t)), dir
+}
+
+// launch runs a command of upCommand until the test ends.
+func launch(t *testing.T, cmd *exec.Cmd, dir string) *server {
+	s := &server{pids: make(map[string]int), internal: make(map[string]string), peaks: make(map[string]uint64)}
 	var output string
 	s.process, output = testproc.ToFile(t, "up", cmd)
 	printed := func(context.Context) bool { return json.Unmarshal([]byte(golden.Read(t, output)), &s.Summary) == nil }
 	must(t, s.process.Await(t.Context(), testproc.Timeout, printed))
-	s.process.AwaitLog(t, "Memory budget: 1024 MiB")
 
 	s.pids["front"] = s.process.PID()
 	for _, part := range children {
@@ -82,11 +101,7 @@ func startServer(t *testing.T, settings string) *server {
 		s.pids[part] = pid
 		s.internal[part], _, _ = strings.Cut(rest, "'")
 	}
-	t.Cleanup(func() {
-		s.expectWithinCap(t)
-		testproc.Terminate(t, s.process)
-	})
-	background(t, s.sampleMemory)
+	t.Cleanup(func() { testproc.Terminate(t, s.process) })
 	return s
 }
 
