@@ -4,6 +4,8 @@ package share
 
 import (
 	"container/list"
+	"maps"
+	"slices"
 	"strings"
 )
 
@@ -96,6 +98,9 @@ func (p *Pool[K]) Release(keys ...K) {
 
 // Has reports whether a holder is in the pool.
 func (p *Pool[K]) Has(key K) bool { return p.holders[key] != nil }
+
+// Holders returns all holders, in no order.
+func (p *Pool[K]) Holders() []K { return slices.Collect(maps.Keys(p.holders)) }
 
 // Used returns what all holders have.
 func (p *Pool[K]) Used() int64 { return p.used }

@@ -16,8 +16,11 @@ func Listen(addr string) (net.Listener, error) {
 	if err != nil {
 		return nil, err
 	}
-	return listener{ln.(*net.TCPListener)}, nil
+	return Gathering(ln.(*net.TCPListener)), nil
 }
+
+// Gathering returns a listener whose connections can [Limiter.Gather] writes.
+func Gathering(ln *net.TCPListener) net.Listener { return listener{ln} }
 
 type listener struct{ *net.TCPListener }
 

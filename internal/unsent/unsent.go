@@ -27,6 +27,7 @@ const (
 type Limiter struct {
 	socket    syscall.RawConn // nil = no limit
 	conn      *conn           // nil = writes are not gathered
+	proxied   proxied         // takes the place of socket; nil = it does not
 	limit     int             // set on the socket; 0 = none yet
 	unchecked int             // bytes written since the last check
 	waited    time.Time
@@ -40,6 +41,9 @@ func NewLimiter(c net.Conn) *Limiter {
 		switch layer := c.(type) {
 		case *conn:
 			l.conn, c = layer, layer.TCPConn
+		case proxied:
+			l.proxied = layer
+			return l
 		case interface{ NetConn() net.Conn }:
 			c = layer.NetConn()
 		case *net.TCPConn:
@@ -53,6 +57,9 @@ func NewLimiter(c net.Conn) *Limiter {
 
 // Chunk returns how many bytes the next write should have at most.
 func (l *Limiter) Chunk() int {
+	if l.proxied != nil {
+		return max(l.proxied.Room(), minLimit/2) - framing
+	}
 	if l.socket == nil {
 		return math.MaxInt
 	}
@@ -65,6 +72,9 @@ func (l *Limiter) Congested() bool { return l.congested.Load() }
 // Wrote follows each write of n bytes, and waits until the queue is short. Like a write, it fails if the socket is closed
 // or its deadline passes.
 func (l *Limiter) Wrote(n int) error {
+	if l.proxied != nil {
+		return l.awaitProxy()
+	}
 	if l.socket == nil {
 		return nil
 	}
@@ -81,12 +91,17 @@ func (l *Limiter) Wrote(n int) error {
 		l.congested.Store(true)
 		return false
 	})
+	l.checked(waited)
+	return err
+}
+
+// checked notes whether the writer had to wait at a check.
+func (l *Limiter) checked(waited bool) {
 	if waited {
 		l.waited = time.Now()
 	} else if l.Congested() && time.Since(l.waited) > congestedFor {
 		l.congested.Store(false)
 	}
-	return err
 }
 
 // limitFor returns the limit for a path, rounded down to a power of two so that it seldom changes. The peer's receive window

@@ -23,7 +23,7 @@ import (
 )
 
 const (
-	// maxConnections keeps the forwarded connections within the 28,232 ports that Linux has for them by default.
+	// maxConnections keeps the connections to the API and the archive within the 28,232 ports that Linux has for them by default.
 	maxConnections = 25_000
 	dnsPeriod      = 5 * time.Second
 	sharePeriod    = 250 * time.Millisecond
@@ -31,11 +31,15 @@ const (
 
 // router forwards each request on the public port to its part. The first segment of a broadcast's name is a scope
 // such as tn_x, so it cannot be one of these.
-func (p *layout) router() http.Handler {
+func (p *layout) router(secret string) http.Handler {
 	to := func(path, scheme, addr, name string) http.Handler {
 		return parts.Forward(path, &url.URL{Scheme: scheme, Host: addr, Path: "/"}, "The "+name+" is not answering.")
 	}
-	relay := to("/", "http", p.inner.relayWeb, "relay")
+	// Viewers of live streams get the same data at the same moment, so a trunk makes one write of many.
+	live := func(path, addr, name string) http.Handler {
+		return parts.ForwardOverTrunk(path, addr, secret, "The "+name+" is not answering.")
+	}
+	relay := live("/", p.inner.relayWeb, "relay")
 	if p.member != nil {
 		return relay
 	}
@@ -45,7 +49,7 @@ func (p *layout) router() http.Handler {
 	}
 	api := to("/", "http", p.inner.api, "control API")
 	byPath := map[string]http.Handler{
-		"hls": to("/hls/", "http", p.inner.hls, "HLS server"), "archive": to("/archive/", "http", p.inner.archive, "archive"),
+		"hls": live("/hls/", p.inner.hls, "HLS server"), "archive": to("/archive/", "http", p.inner.archive, "archive"),
 		"fetch": relay, "announced": relay, "ready": relay, "certificate.sha256": relay, "certificates.json": relay,
 	}
 	if p.WHIPPort != 0 {
@@ -85,7 +89,7 @@ func (m *machine) serveFront(ctx context.Context, handler http.Handler) error {
 		server.TLS = m.certs.Store
 	}
 	ports, err := httpserve.Listen(ctx, m.log, httpserve.Port{
-		Key: "port", Kind: "web", Addr: config.HostPort(m.listen(m.Port)), Server: server, Clients: limit.clients,
+		Key: "port", Kind: "web", Addr: config.HostPort(m.listen(m.Port)), Server: server, Clients: limit.clients, Gather: true,
 	}, httpserve.InternalPort(m.FrontListen, limit.monitoring()))
 	if err != nil {
 		return err

@@ -11,7 +11,6 @@ import (
 	"net/url"
 	"slices"
 	"strings"
-	"sync"
 	"testing"
 	"time"
 
@@ -20,31 +19,31 @@ import (
 	"github.com/moqmesh/moqmesh/internal/up/parts"
 )
 
-func serveUntilCleanup(t *testing.T, port httpserve.Port) string {
-	port.Addr = "127.0.0.1:0"
-	g, err := httpserve.Listen(t.Context(), slog.New(slog.DiscardHandler), port)
-	check(t, err)
-	var running sync.WaitGroup
-	running.Go(func() { _ = g.Run(t.Context()) })
-	t.Cleanup(running.Wait)
-	return g.Addrs()[""]
-}
-
 // A request that the server behind the front holds back counts for its account at once, and is told why it is evicted.
 func TestFrontExplainsAnEviction(t *testing.T) {
-	t.Setenv(httpserve.BehindFront, "1")
+	t.Run("connections", func(t *testing.T) {
+		explainsAnEviction(t, func(part string) http.Handler {
+			return parts.Forward("/", &url.URL{Scheme: "http", Host: part, Path: "/"}, "down")
+		})
+	})
+	t.Run("trunk", func(t *testing.T) {
+		explainsAnEviction(t, func(part string) http.Handler { return parts.ForwardOverTrunk("/", part, testSecret, "down") })
+	})
+}
+
+func explainsAnEviction(t *testing.T, forward func(part string) http.Handler) {
 	held := make(chan context.Context, 1)
-	part := serveUntilCleanup(t, httpserve.Port{Server: httpserve.Server{Handler: http.HandlerFunc(func(_ http.ResponseWriter, r *http.Request) {
+	part, _ := serveUntilStop(t, trunkedPart(t, func(_ http.ResponseWriter, r *http.Request) {
 		httpserve.Claim(r, r.URL.Path[1:])
 		if r.URL.RawQuery == "wait" {
 			held <- r.Context()
 			<-r.Context().Done()
 		}
-	})}})
+	}))
 	limit := newFrontLimit(3, slog.New(slog.DiscardHandler))
-	proxy := parts.Forward("/", &url.URL{Scheme: "http", Host: part, Path: "/"}, "down")
+	proxy := forward(part)
 	claimed := make(chan struct{}, 10)
-	front := serveUntilCleanup(t, httpserve.Port{Clients: limit.clients, Server: httpserve.Server{
+	front, _ := serveUntilStop(t, httpserve.Port{Clients: limit.clients, Server: httpserve.Server{
 		Handler: httpserve.Front(http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) { proxy.ServeHTTP(interimSignal{w, claimed}, r) })),
 	}})
 	ask := func(path string) *bufio.Reader {

@@ -2,6 +2,7 @@ package up
 
 import (
 	"context"
+	"crypto/rand"
 	"fmt"
 	"io"
 	"log/slog"
@@ -39,12 +40,14 @@ type machine struct {
 	runner    parts.Runner
 	certs     servertls.Certificates
 	certified chan struct{} // closed once the public port is served with a certificate
+	// frontSecret lets the front open trunks to the parts.
+	frontSecret string
 }
 
 // Run runs the server or member of a folder until ctx ends.
 func Run(ctx context.Context, o Options) error {
 	o.Notices = launch.OneByOne(o.Notices)
-	m := &machine{options: o, certified: make(chan struct{})}
+	m := &machine{options: o, certified: make(chan struct{}), frontSecret: rand.Text()}
 	m.log, _ = logging.New(o.Notices, logging.Config{Level: "warn"})
 	lock, err := o.Folder.Lock(ctx, func() { m.say("Waiting for the processes of the last run to stop.") })
 	if err == nil {
@@ -117,7 +120,7 @@ func (m *machine) run(ctx context.Context, lock state.Lock) error {
 	defer front.Wait()
 	serving, stop := context.WithCancel(context.WithoutCancel(ctx)) // viewers use the front while the parts drain
 	defer stop()
-	router := m.router()
+	router := m.router(m.frontSecret)
 	if m.certs.Store.SHA256() != "" { // otherwise the front checks more than this
 		front.Go(func() {
 			if _, err := lookUp(serving, m.Name); err != nil && serving.Err() == nil {
@@ -146,7 +149,7 @@ func (m *machine) run(ctx context.Context, lock state.Lock) error {
 // part describes a program that is ready when its internal listener answers at a path.
 func (m *machine) part(name, path string) parts.Part {
 	p := parts.Part{Name: "moqmesh-" + name, File: name, Program: "moqmesh-" + name, Ready: func(context.Context) bool { return true }}
-	p.Env = []string{m.budget.variable(name), httpserve.BehindFront + "=1"}
+	p.Env = []string{m.budget.variable(name), httpserve.BehindFront + "=" + m.frontSecret}
 	if addr, _ := m.layers()[name].Merged().Get("internal.listen").(string); addr != "" {
 		p.Ready = launch.Serves("http://" + addr + path)
 	}

@@ -140,14 +140,13 @@ func TestPortInUse(t *testing.T) {
 
 func TestRouter(t *testing.T) {
 	part := func(name string) string {
-		s := httptest.NewServer(http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
+		addr, _ := serveUntilStop(t, trunkedPart(t, func(w http.ResponseWriter, r *http.Request) {
 			if from := r.Header.Get("X-Forwarded-For"); from != "192.0.2.1" || r.Host != "example.com" {
 				t.Errorf("%s gets a request from %s for %s", name, from, r.Host)
 			}
 			_, _ = fmt.Fprint(w, name, " ", r.RequestURI, " ", r.Header.Get("X-Forwarded-Prefix"))
 		}))
-		t.Cleanup(s.Close)
-		return s.Listener.Addr().String()
+		return addr
 	}
 	p := layout{Settings: Settings{WHIPPort: 1}, inner: innerPorts{api: part("api"), relayWeb: part("relay"), hls: part("hls"), archive: part("archive"), whip: part("ingest")}}
 	for path, want := range map[string]string{
@@ -161,7 +160,7 @@ func TestRouter(t *testing.T) {
 		if strings.HasSuffix(path, "?ws") {
 			r.Header.Set("Upgrade", "WebSocket")
 		}
-		if p.router().ServeHTTP(w, r); w.Body.String() != want {
+		if p.router(testSecret).ServeHTTP(w, r); w.Body.String() != want {
 			t.Errorf("%s reaches %q, want %q", path, w.Body, want)
 		}
 	}

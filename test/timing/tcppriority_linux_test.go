@@ -5,15 +5,19 @@ package timing
 import (
 	"context"
 	"io"
+	"log/slog"
+	"net"
 	"net/http"
 	"net/http/httptest"
 	"net/url"
+	"os"
 	"sync"
 	"sync/atomic"
 	"testing"
 	"time"
 
 	"github.com/moqmesh/moqmesh/internal/lab/netpath"
+	"github.com/moqmesh/moqmesh/internal/service/httpserve"
 	"github.com/moqmesh/moqmesh/internal/test/testnet"
 	"github.com/moqmesh/moqmesh/internal/test/testproc"
 	"github.com/moqmesh/moqmesh/internal/up/parts"
@@ -95,22 +99,41 @@ func plainTCPRate(t *testing.T, shape netpath.Shape) float64 {
 	return c.rate(t, int64(shape.Rate))
 }
 
-func saturateSocket(t *testing.T, shape netpath.Shape, proxied bool) *saturatedSocket {
+// A proxy puts a handler behind itself.
+type proxy func(*testing.T, http.Handler) http.Handler
+
+func noProxy(_ *testing.T, h http.Handler) http.Handler { return h }
+
+func demoProxy(t *testing.T, h http.Handler) http.Handler {
+	inner := httptest.NewServer(h)
+	t.Cleanup(inner.Close)
+	return parts.Forward("/", &url.URL{Scheme: "http", Host: inner.Listener.Addr().String(), Path: "/"}, "")
+}
+
+func trunkProxy(t *testing.T, h http.Handler) http.Handler {
+	inner, err := net.Listen("tcp", "127.0.0.1:0")
+	if err != nil {
+		t.Fatal(err)
+	}
+	var serving sync.WaitGroup
+	serving.Go(func() {
+		_ = httpserve.Server{Handler: h, Trunks: true}.Serve(t.Context(), inner, slog.New(slog.DiscardHandler))
+	})
+	t.Cleanup(serving.Wait)
+	return parts.ForwardOverTrunk("/", inner.Addr().String(), os.Getenv(httpserve.BehindFront), "")
+}
+
+func saturateSocket(t *testing.T, shape netpath.Shape, via proxy) *saturatedSocket {
 	t.Helper()
 	near, far, line := layLine(t, shape)
 	alpns, accepted := []string{"moq-lite-05"}, make(chan *qmux.Conn, 1)
-	var handler http.Handler = http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
+	handler := http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
 		if conn, _, err := websocket.Accept(w, r, websocket.AcceptOptions{ALPNs: alpns}); err == nil {
 			accepted <- conn
 		}
 	})
-	if proxied {
-		inner := httptest.NewServer(handler)
-		t.Cleanup(inner.Close)
-		handler = parts.Forward("/", &url.URL{Scheme: "http", Host: inner.Listener.Addr().String(), Path: "/"}, "")
-	}
 	ln := near.ListenAt(t, line.Server)
-	testnet.Serve(t, ln, handler)
+	testnet.Serve(t, ln, via(t, handler))
 	client, _, err := websocket.Dial(t.Context(), "ws://"+ln.Addr().String(), nil, websocket.DialOptions{
 		ALPNs: alpns, DialContext: far.Dial, Conn: qmux.Config{ConnWindow: 32 << 20, StreamWindow: 16 << 20},
 	})
@@ -155,15 +178,16 @@ func (s *saturatedSocket) open(t *testing.T, urgency int8) (io.Writer, io.Reader
 }
 
 // TestPrioritiesOverTCP: on a slow line an urgent stream waits for little more than what is in flight.
-// A long, fast line is still filled. Both also hold behind the proxy of "moqmesh up".
+// A long, fast line is still filled. Both also hold behind the proxies of "moqmesh up" and the demo.
 func TestPrioritiesOverTCP(t *testing.T) {
 	const rate = 40e6 / 8
 	long := netpath.Shape{Rate: rate, Delay: 50 * time.Millisecond, Queue: rate / 2}
 	plain := plainTCPRate(t, long)
-	for name, proxied := range map[string]bool{"direct": false, "proxied": true} {
+	t.Setenv(httpserve.BehindFront, "secret")
+	for name, via := range map[string]proxy{"direct": noProxy, "demo": demoProxy, "up": trunkProxy} {
 		t.Run("slow, "+name, func(t *testing.T) {
 			t.Parallel()
-			s := saturateSocket(t, netpath.Shape{Rate: 750_000 / 8, Delay: 20 * time.Millisecond, Queue: 15_000}, proxied)
+			s := saturateSocket(t, netpath.Shape{Rate: 750_000 / 8, Delay: 20 * time.Millisecond, Queue: 15_000}, via)
 			s.await(t, 300_000)
 			ahead := int64(1 << 30) // the least of some, since a lost packet holds everything up
 			for range 3 {
@@ -176,7 +200,7 @@ func TestPrioritiesOverTCP(t *testing.T) {
 			}
 		})
 		t.Run("long, "+name, func(t *testing.T) {
-			got := saturateSocket(t, long, proxied).rate(t, rate)
+			got := saturateSocket(t, long, via).rate(t, rate)
 			t.Logf("%.0f %% of the line is used, and %.0f %% by plain TCP", 100*got/rate, 100*plain/rate)
 			if got < 0.4*plain {
 				t.Error("want at least 0.4 times the rate of plain TCP")

@@ -205,6 +205,9 @@ func TestUpSurvivesKills(t *testing.T) {
 	}
 	m.awaitHealthy(t)
 	encoder.Stop()
+	encoder = m.stream(t) // the front reaches the new HLS server, and the new relay
+	testproc.Run(t, "over a WebSocket again", m.watchAt(t, strings.Replace(m.API, "http", "ws", 1), "--count", "10"))
+	encoder.Stop()
 	logs := []string{m.LogPath}
 	m.Signal(syscall.SIGKILL)
 	<-m.Exited

@@ -74,6 +74,7 @@ func (s *Server) publicPort(key, kind string, addr config.HostPort, store *certs
 	clients.Shortages = &s.service.shortages
 	return httpserve.Port{Key: key, Kind: kind, Addr: addr, Clients: clients, Server: httpserve.Server{
 		Handler: s.service, TLS: store, ReadHeaderTimeout: requestTimeout, WriteTimeout: responseTimeout, Grace: shutdownTimeout,
+		Trunks: true,
 	}}
 }
 

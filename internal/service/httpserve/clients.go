@@ -69,12 +69,28 @@ func (l sharedListener) Accept() (net.Conn, error) {
 	if err != nil {
 		return nil, err
 	}
-	c := &client{Conn: conn, all: l.clients}
-	c.all.mu.Lock()
+	return l.clients.admit(conn), nil
+}
+
+// admit counts a new connection.
+func (all *Clients) admit(conn net.Conn) *client {
+	c := &client{Conn: conn, all: all}
+	all.mu.Lock()
 	evicted := c.countLocked()
-	c.all.mu.Unlock()
-	c.all.evict(evicted)
-	return c, nil
+	all.mu.Unlock()
+	all.evict(evicted)
+	return c
+}
+
+// closeAll closes all connections below their TLS. crypto/tls would give each stalled client five seconds to take its closing
+// alert, and [http.Server.Close] closes one connection after the other.
+func (all *Clients) closeAll() {
+	all.mu.Lock()
+	open := all.pool.Holders()
+	all.mu.Unlock()
+	for _, c := range open {
+		_ = c.Conn.Close() // its server notices
+	}
 }
 
 // evict closes connections that have left the pool, whose accounts therefore no longer change.
@@ -105,7 +121,7 @@ type client struct {
 
 // reset closes the connection at once.
 func (c *client) reset() {
-	if tcp, ok := c.Conn.(*net.TCPConn); ok {
+	if tcp, ok := c.Conn.(interface{ SetLinger(int) error }); ok {
 		_ = tcp.SetLinger(0) // or the kernel keeps what a slow client has not taken
 	}
 	_ = c.Conn.Close() // its server notices
@@ -152,13 +168,18 @@ func (c *client) touch() {
 }
 
 func (c *client) Close() error {
+	c.release()
+	return c.Conn.Close()
+}
+
+// release stops counting the connection.
+func (c *client) release() {
 	c.all.mu.Lock()
+	defer c.all.mu.Unlock()
 	c.all.pool.Release(c)
 	if c.grace != nil && c.grace.Stop() {
 		c.all.leaving.Add(-1)
 	}
-	c.all.mu.Unlock()
-	return c.Conn.Close()
 }
 
 type clientKey struct{}

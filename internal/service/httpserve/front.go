@@ -7,10 +7,13 @@ import (
 	"net/url"
 	"os"
 	"time"
+
+	"github.com/moqmesh/moqmesh/internal/unsent"
 )
 
 // BehindFront is set in the environment of a program whose public requests all come through a [Front]. Other programs
-// ignore accountHeader, because not every proxy can handle an interim response.
+// ignore accountHeader, because not every proxy can handle an interim response. The value is the secret with which the front
+// opens a trunk.
 const BehindFront = "MOQMESH_BEHIND_FRONT"
 
 // accountHeader holds a query-escaped account. In a request it is the account that the front has for the client's
@@ -35,10 +38,10 @@ func Front(proxy http.Handler) http.Handler {
 		}
 		ctx, cancel := context.WithCancelCause(r.Context())
 		defer cancel(nil)
-		out := r.Clone(ctx)
+		out := r.WithContext(ctx) // the header is shared, but net/http has read what it needs of it
 		out.Header.Set(accountHeader, url.QueryEscape(c.beginForward(r, cancel)))
 		defer c.endForward(r)
-		proxy.ServeHTTP(claimWriter{w, c}, out)
+		proxy.ServeHTTP(claimWriter{w, c, r.ProtoMajor == 1}, out)
 	})
 }
 
@@ -85,6 +88,24 @@ func (c *client) explainEviction() bool {
 type claimWriter struct {
 	http.ResponseWriter
 	client *client
+	alone  bool // whether the response has its connection to itself, as in HTTP/1
+}
+
+// smallWrite is the size of net/http's buffer for a connection of HTTP/1.
+const smallWrite = 4 << 10
+
+// Write passes a large piece of a response to the kernel at once. net/http and TLS would split it into several calls.
+func (w claimWriter) Write(p []byte) (n int, err error) {
+	if !w.alone || len(p) <= smallWrite {
+		return w.ResponseWriter.Write(p)
+	}
+	err = unsent.NewLimiter(w.client).Gather(func() (err error) {
+		if n, err = w.ResponseWriter.Write(p); err != nil {
+			return err
+		}
+		return http.NewResponseController(w.ResponseWriter).Flush()
+	})
+	return n, err
 }
 
 func (w claimWriter) WriteHeader(status int) {

@@ -10,6 +10,7 @@ import (
 	"golang.org/x/sync/errgroup"
 
 	"github.com/moqmesh/moqmesh/internal/config"
+	"github.com/moqmesh/moqmesh/internal/unsent"
 )
 
 // Port is a TCP port of a program, with its server.
@@ -19,6 +20,7 @@ type Port struct {
 	Addr        config.HostPort // "" = the port is not opened
 	Connections int             // at a time; more wait in the kernel's queue. 0 = no limit
 	Clients     *Clients        // if not nil, it limits the connections instead
+	Gather      bool            // lets a [Front] write several TLS records with one system call
 	Server      Server
 
 	socket   *net.TCPListener
@@ -46,6 +48,9 @@ func Listen(ctx context.Context, log *slog.Logger, ports ...Port) (Group, error)
 			return Group{}, fmt.Errorf("%s: %w", p.Key, err)
 		}
 		p.socket = l.(*net.TCPListener)
+		if p.Gather {
+			l = unsent.Gathering(p.socket)
+		}
 		switch {
 		case p.Clients != nil:
 			l = p.Clients.Limit(l)

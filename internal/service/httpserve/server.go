@@ -11,6 +11,7 @@ import (
 	"log/slog"
 	"net"
 	"net/http"
+	"os"
 	"runtime/debug"
 	"time"
 
@@ -33,6 +34,8 @@ type Server struct {
 	Grace time.Duration
 	// CancelRequests ends the contexts of requests as soon as the server stops.
 	CancelRequests bool
+	// Trunks lets a [Front] send its requests over a trunk, if this program is behind one.
+	Trunks bool
 }
 
 // Serve answers on l until that fails, or until ctx ends, which is no error. It closes l.
@@ -41,6 +44,12 @@ func (s Server) Serve(ctx context.Context, l net.Listener, log *slog.Logger) err
 	if s.CancelRequests {
 		server.BaseContext = func(net.Listener) context.Context { return ctx }
 	}
+	if secret := os.Getenv(BehindFront); s.Trunks && secret != "" {
+		trunks := newTrunks(ctx, s, server.Handler, secret, log)
+		defer trunks.stop()
+		server.Handler = trunks
+	}
+	shared, limited := l.(sharedListener)
 	if s.TLS != nil {
 		l = tls.NewListener(l, s.TLS.TLS("h2", "http/1.1"))
 	}
@@ -50,6 +59,9 @@ func (s Server) Serve(ctx context.Context, l net.Listener, log *slog.Logger) err
 		grace, cancel := context.WithTimeout(context.WithoutCancel(ctx), s.Grace)
 		defer cancel()
 		if server.Shutdown(grace) != nil {
+			if limited {
+				shared.clients.closeAll()
+			}
 			_ = server.Close() // its error would be that of closing l again
 		}
 	})

@@ -23,7 +23,7 @@ func ListenHTTP(name, addr string, forClients bool, store *certs.Store, h http.H
 	if err != nil {
 		return nil, err
 	}
-	server := httpserve.Server{Handler: h, TLS: store, ReadTimeout: timeout, Grace: time.Second, CancelRequests: true}
+	server := httpserve.Server{Handler: h, TLS: store, ReadTimeout: timeout, Grace: time.Second, CancelRequests: true, Trunks: forClients}
 	return &Server{Listener: New(ln, name, forClients, log), server: server}, nil
 }
 
