@@ -108,7 +108,7 @@ type reading struct {
 }
 
 func load(ctx context.Context, url string, pid, viewers int, duration time.Duration) (r reading, err error) {
-	a := newAudience(ctx, url, viewers)
+	a := newAudience(ctx, url, viewers, true)
 	defer a.stop()
 	if err := timing.Sleep(ctx, rampTime); err != nil {
 		return r, err

@@ -21,10 +21,10 @@ import (
 // viewer is a player without a decoder, with connections of its own. It accepts gzip, as browsers do.
 type viewer struct{ *http.Client }
 
-func newViewer() viewer {
+func newViewer(http2 bool) viewer {
 	jar, _ := cookiejar.New(nil) // it has no error
 	//nolint:gosec // the servers are ours, on loopback
-	transport := &http.Transport{TLSClientConfig: &tls.Config{InsecureSkipVerify: true}, ForceAttemptHTTP2: true, MaxIdleConnsPerHost: 4}
+	transport := &http.Transport{TLSClientConfig: &tls.Config{InsecureSkipVerify: true}, ForceAttemptHTTP2: http2, MaxIdleConnsPerHost: 4}
 	return viewer{&http.Client{Transport: transport, Jar: jar}}
 }
 
@@ -113,7 +113,7 @@ func (v viewer) playlist(ctx context.Context, u *url.URL) (playlist, error) {
 
 // firstPlaylist measures what the first viewer of a broadcast waits for.
 func firstPlaylist(ctx context.Context, address string) (r Result, err error) {
-	v, began := newViewer(), time.Now()
+	v, began := newViewer(true), time.Now()
 	defer v.CloseIdleConnections()
 	all, err := v.renditions(ctx, address)
 	if err != nil {
@@ -139,14 +139,24 @@ type tally struct {
 	lastErr error
 }
 
-// newAudience lets viewers arrive over half of rampTime.
-func newAudience(ctx context.Context, address string, viewers int) *audience {
+// WatchHLS lets viewers follow a multivariant playlist until stop is called. They arrive over two seconds. take returns the bytes of
+// media and the last error since the call before.
+func WatchHLS(ctx context.Context, address string, viewers int, http2 bool) (take func() (int64, error), stop func()) {
+	a := newAudience(ctx, address, viewers, http2)
+	return func() (int64, error) {
+		got := a.take()
+		return got.bytes, got.lastErr
+	}, a.stop
+}
+
+// newAudience lets viewers arrive over half of rampTime. They use HTTP/2 only with TLS.
+func newAudience(ctx context.Context, address string, viewers int, http2 bool) *audience {
 	ctx, cancel := context.WithCancel(ctx)
 	var watching sync.WaitGroup
 	a := &audience{stop: func() { cancel(); watching.Wait() }, first: make(map[string]time.Time)}
 	for i := range viewers {
 		watching.Go(func() {
-			v := newViewer()
+			v := newViewer(http2)
 			defer v.CloseIdleConnections()
 			for wait := rampTime / 2 * time.Duration(i) / time.Duration(viewers); timing.Sleep(ctx, wait) == nil; wait = time.Second {
 				all, err := v.renditions(ctx, address)
