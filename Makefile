@@ -55,7 +55,7 @@ plain: ## connections with unmodified quic-go, which "go install" builds with
 lint: $(QUIC) linter ## static checks: .golangci.yml for all Go, and more for new code
 	$(LINT) ./...
 	if git cat-file -e 991beaa; then $(LINT) --enable-only errcheck --new-from-rev 991beaa ./...; fi
-	$(if $(QUIC),cd .quic/quic-go && GOWORK=off $(LINT) -c $(CURDIR)/build/quic/golangci.yml . ./internal/ackhandler ./internal/congestion ./internal/udp)
+	$(if $(QUIC),cd .quic/quic-go && GOWORK=off $(LINT) -c $(CURDIR)/build/quic/golangci.yml . ./internal/ackhandler ./internal/congestion ./internal/fastpath ./internal/udp ./internal/wire)
 	@$(TEST) -tags lint ./test/lint $(REPORT)
 
 e2e: programs ## our programs together, in browsers, and against earlier releases

@@ -64,12 +64,14 @@ race-build: $(QUIC)
 
 # Go starts packages in the order given, so the slowest go first.
 SLOWEST   := ./relay ./cluster ./control ./moq/client ./hls/internal/server
-UNITS      = $(SLOWEST) $$($(GO) list -e ./... | grep -v $(addprefix -e /,$(AFTER_UNITS)))
+# The additions to quic-go have their tests in the copy.
+ADDITIONS  = $(if $(QUIC),$(addprefix github.com/quic-go/quic-go/internal/,ackhandler fastpath))
+UNITS      = $(SLOWEST) $(ADDITIONS) $$($(GO) list -e ./... | grep -v $(addprefix -e /,$(AFTER_UNITS)))
 # The process tests of "make test", which run after the units.
 AFTER_UNITS := test/smoke test/programs
 # The packages that have short forms, and those of the product that start goroutines.
 SHORTENED  = $(call packages-with,testtool\.(Slow|SlowUnless|Rounds)\b|testing\.Short,.)
-CONCURRENT = $(call packages-with,^[[:space:]]*go [a-z]|\.Go\b,$(addprefix ./,archive bench cluster cmd control hls ingest internal meter moq relay transcode))
+CONCURRENT = $(ADDITIONS) $(call packages-with,^[[:space:]]*go [a-z]|\.Go\b,$(addprefix ./,archive bench cluster cmd control hls ingest internal meter moq relay transcode))
 
 # $(call packages-with,REGEXP,FOLDERS) lists the packages that have tests, and a Go file that matches.
 packages-with = $(or $(shell GOWORK=off $(GO) list -e -f '{{if or .TestGoFiles .XTestGoFiles}}{{.ImportPath}}{{end}}' \

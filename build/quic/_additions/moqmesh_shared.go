@@ -29,7 +29,7 @@ func (s *SendStream) queueShared(p []byte, sent func()) bool {
 	if !s.flowController.TryAddBytesSent(protocol.ByteCount(len(p))) {
 		return false
 	}
-	s.nextFrame = &wire.StreamFrame{StreamID: s.streamID, Offset: s.writeOffset, DataLenPresent: true, Data: p[:len(p):len(p)]}
+	s.nextFrame = wire.NewBareFrame(wire.StreamFrame{StreamID: s.streamID, Offset: s.writeOffset, DataLenPresent: true, Data: p[:len(p):len(p)]})
 	s.nextFrameReserved, s.shared = true, sent
 	return true
 }
@@ -41,7 +41,7 @@ func (s *SendStream) popShared(size protocol.ByteCount) (f *wire.StreamFrame, mo
 		return nil, false, false
 	}
 	if size < next.DataLen() {
-		f = &wire.StreamFrame{StreamID: s.streamID, Offset: next.Offset, DataLenPresent: true, Data: next.Data[:size:size]}
+		f = wire.NewBareFrame(wire.StreamFrame{StreamID: s.streamID, Offset: next.Offset, DataLenPresent: true, Data: next.Data[:size:size]})
 		next.Data, next.Offset = next.Data[size:], next.Offset+size
 		return f, true, true
 	}
