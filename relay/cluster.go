@@ -110,7 +110,7 @@ func (r *Relay) dialPeer(ctx context.Context, req cluster.Request) (cluster.Dial
 
 func peerDial(c *conf.Relay, tls *tls.Config) transport.DialConfig {
 	d := transport.DialConfig{
-		TLS: tls, QUIC: quicConfig(c.QUIC), Congestion: congestion(c.QUIC),
+		TLS: tls, QUIC: quicConfig(c.QUIC), Congestion: congestion(c.QUIC), NoFastPath: !c.QUIC.FastPath,
 		Timeout: cmp.Or(c.Connect.Timeout, forever), Race: c.Connect.Race, ResolutionDelay: cmp.Or(c.Connect.ResolutionDelay, -1),
 		WebSocketDelay: c.Connect.WebSocket.Delay, Listen: listenAt(string(c.Connect.Bind)),
 	}

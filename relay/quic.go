@@ -33,7 +33,8 @@ func (r *Relay) listenQUIC(cfg *conf.Relay) error {
 func (r *Relay) takeQUIC(pc net.PacketConn, cfg *conf.Relay) (err error) {
 	r.quic, err = transport.Listen(pc, transport.ListenConfig{
 		ALPNs: r.versions.ALPNs(), TLS: r.certs.TLS(), QUIC: quicConfig(cfg.QUIC), Congestion: congestion(cfg.QUIC),
-		Handshake: cmp.Or(cfg.Listen.Timeout, forever), Refuse: r.sessions.RefuseEarly, Unproven: r.sessions.Unproven,
+		NoFastPath: !cfg.QUIC.FastPath,
+		Handshake:  cmp.Or(cfg.Listen.Timeout, forever), Refuse: r.sessions.RefuseEarly, Unproven: r.sessions.Unproven,
 		Queue:    r.sessions.Queue,
 		Crowded:  func() { r.sessions.Refusals.Add(sessions.RefusedFlood) },
 		ResetKey: resetKey(r.certs, pc.LocalAddr()), Log: r.log,
@@ -47,9 +48,9 @@ func (r *Relay) takeQUIC(pc net.PacketConn, cfg *conf.Relay) (err error) {
 	return nil
 }
 
-// Receiving takes up to a tenth of a relay's CPU time, so the goroutine of a socket that serves four cores is less than
-// half busy. The sockets count among the file descriptors that the relay reserves.
-const coresPerSocket, maxUsualSockets = 4, 32
+// On the fast path the goroutine of a socket also handles the packets that it reads. That is up to 45 % of a relay's CPU
+// time, so it can serve two cores. The sockets count among the file descriptors that the relay reserves.
+const coresPerSocket, maxUsualSockets = 2, 32
 
 // udpSockets converts the setting quic.sockets.
 func udpSockets(c conf.QUIC, system string, cores int) int {

@@ -39,6 +39,8 @@ type DialConfig struct {
 	QUIC *quic.Config
 	// Congestion is what makes the connection slow down.
 	Congestion Congestion
+	// NoFastPath leaves all packets to quic-go's own code and goroutines, which takes more CPU time.
+	NoFastPath bool
 	// Timeout limits the time to connect. Zero: 30 s.
 	Timeout time.Duration
 	// Race is how long to try an address before trying the next one in parallel (Happy Eyeballs).
@@ -284,6 +286,9 @@ func dialAddr(ctx context.Context, u *url.URL, addr *net.UDPAddr, cfg DialConfig
 	}
 	control(c, cfg.Congestion)
 	allowBacklog(c)
+	if !cfg.NoFastPath {
+		useFastPath(c)
+	}
 	context.AfterFunc(c.Context(), func() {
 		time.AfterFunc(100*time.Millisecond, func() { tr.Close(); pc.Close() })
 	})

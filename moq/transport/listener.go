@@ -30,6 +30,8 @@ type ListenConfig struct {
 	QUIC *quic.Config
 	// Congestion is what makes the connections slow down.
 	Congestion Congestion
+	// NoFastPath leaves all packets to quic-go's own code and goroutines, which takes more CPU time.
+	NoFastPath bool
 	// Handshake limits the time for the TLS handshake and for the CONNECT request. Zero: 10 s.
 	Handshake time.Duration
 	// CheckOrigin reports whether a page may connect with WebTransport; nil allows all.
@@ -249,6 +251,9 @@ func (l *Listener) awaitHandshake(ctx context.Context, c *quic.Conn) bool {
 	completed(c)
 	control(c, l.cfg.Congestion)
 	allowBacklog(c)
+	if !l.cfg.NoFastPath {
+		useFastPath(c)
+	}
 	return true
 }
 

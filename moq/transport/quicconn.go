@@ -15,6 +15,7 @@ import (
 // quicConn implements core.Conn for raw QUIC.
 type quicConn struct {
 	*openStreams
+	holder
 	c         *quic.Conn
 	ctx       context.Context
 	datagrams *datagramSender
@@ -24,7 +25,7 @@ type quicConn struct {
 func newQUICConn(c *quic.Conn) *quicConn {
 	return &quicConn{
 		openStreams: newOpenStreams(c), c: c, ctx: closeContext(c.Context()), datagrams: newDatagramSender(c, c),
-		codes: codesOf(c.ConnectionState().TLS.NegotiatedProtocol),
+		codes: codesOf(c.ConnectionState().TLS.NegotiatedProtocol), holder: newHolder(c),
 	}
 }
 

@@ -39,6 +39,9 @@ func openSockets(pc net.PacketConn, cfg *ListenConfig) ([]listenSocket, error) {
 			ConnectionIDGenerator: udp.IDs{Index: uint32(i), Sockets: uint32(len(group))},
 			VerifySourceAddress:   arrivals.unproven, ConnContext: arrivals.begin,
 		}}
+		if !cfg.NoFastPath {
+			shareBatches(sockets[i].tr)
+		}
 	}
 	tlsConf := withQueue(withProtocols(cfg.TLS, append(slices.Clone(cfg.ALPNs), http3.NextProtoH3)))
 	quicConf := cfg.QUIC.Clone()

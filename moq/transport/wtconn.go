@@ -34,6 +34,7 @@ const (
 // so a stream is a QUIC stream with a short header.
 type wtConn struct {
 	*h3Streams
+	holder
 	c         *quic.Conn
 	request   connectStream
 	id        uint64                    // session id: the stream id of the request
@@ -57,7 +58,7 @@ type connectStream interface {
 
 // newWTConn starts a session on an accepted request.
 func newWTConn(c *quic.Conn, streams *h3Streams, request connectStream, id quic.StreamID, linger time.Duration) *wtConn {
-	w := &wtConn{h3Streams: streams, c: c, request: request, id: uint64(id), linger: linger}
+	w := &wtConn{h3Streams: streams, holder: newHolder(c), c: c, request: request, id: uint64(id), linger: linger}
 	w.ctx, w.end = context.WithCancelCause(context.WithoutCancel(c.Context()))
 	context.AfterFunc(c.Context(), func() { w.endUnlessClosing(context.Cause(c.Context())) })
 	w.datagrams = newDatagramSender(requestDatagrams{w}, c)
@@ -126,7 +127,7 @@ func (w *wtConn) begin(s *quic.Stream) (core.Stream, error) {
 }
 
 func streamHead(kind, id uint64) []byte {
-	return quicvarint.Append(quicvarint.Append(nil, kind), id)
+	return quicvarint.Append(quicvarint.Append(make([]byte, 0, 32), kind), id)
 }
 
 func (w *wtConn) OpenUniStream() (core.SendStream, error) {

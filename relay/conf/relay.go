@@ -135,7 +135,8 @@ type WebSocket struct {
 type QUIC struct {
 	MaxStreams    uint64        `key:"max_streams" help:"streams of each kind that one connection may have open; each group takes one, and cluster peers get more"`
 	GSO           bool          `key:"gso" help:"let the kernel split large writes into packets (GSO); turn it off if a network card corrupts them"`
-	Sockets       uint64        `key:"sockets" help:"UDP sockets that share listen.bind and the work of receiving, on Linux; 0 = one for every 4 usable cores, at most 32"`
+	FastPath      bool          `key:"fast_path" help:"send stream data and handle acknowledgements on a short path that saves CPU time; turn it off to rule it out as the cause of a fault"`
+	Sockets       uint64        `key:"sockets" help:"UDP sockets that share listen.bind and the work of receiving, on Linux; 0 = one for every 2 usable cores, at most 32"`
 	IdleTimeout   time.Duration `key:"idle_timeout" help:"close a silent connection after this long; 0 = never"`
 	KeepAlive     time.Duration `key:"keep_alive" help:"ping interval of an idle connection; 0 = off"`
 	MTUDiscovery  bool          `key:"mtu_discovery" help:"use packets larger than 1200 bytes where the path allows it; off by default in programs that were not built with make, which cannot return to small packets"`
@@ -270,7 +271,7 @@ func Default() Relay {
 			WebSocket: WebSocket{Enabled: true, Delay: 200 * time.Millisecond},
 		},
 		QUIC: QUIC{
-			MaxStreams: 10000, GSO: true, MTUDiscovery: !quicbuild.Unmodified(), IdleTimeout: 10 * time.Second, KeepAlive: 3 * time.Second,
+			MaxStreams: 10000, GSO: true, FastPath: true, MTUDiscovery: !quicbuild.Unmodified(), IdleTimeout: 10 * time.Second, KeepAlive: 3 * time.Second,
 			Congestion: "delay", ReceiveWindow: 64 << 20,
 		},
 		Cluster: Cluster{MaxHops: 32, Probes: true, DNS: ClusterDNS{Interval: 5 * time.Second}},

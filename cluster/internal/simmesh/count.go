@@ -11,15 +11,22 @@ import (
 // countedConn counts the announcements received by one end of a link.
 type countedConn struct {
 	session.Conn
+	holder
 	l *Link
 	e *end
+}
+
+// holder is what senders use of a QUIC connection for its fast path.
+type holder interface {
+	Hold()
+	Flush()
 }
 
 func (l *Link) count(c session.Conn, end int) session.Conn {
 	if !l.from.m.counted() {
 		return c
 	}
-	return countedConn{c, l, &l.ends[end]}
+	return countedConn{c, c.(holder), l, &l.ends[end]}
 }
 
 // Ping implements [core.Pinger].

@@ -8,6 +8,7 @@ import (
 
 	"github.com/moqmesh/moqmesh/internal/route"
 	"github.com/moqmesh/moqmesh/moq/session/core"
+	"github.com/moqmesh/moqmesh/moq/session/internal/egress"
 	"github.com/moqmesh/moqmesh/moq/session/internal/peering"
 	"github.com/moqmesh/moqmesh/moq/wire/moqt"
 )
@@ -20,7 +21,7 @@ const implementation = "moqmesh"
 // time with ctx. It closes conn if it fails.
 func Handshake(ctx context.Context, conn core.Conn, v moqt.Version, cfg core.Config) (*Session, error) {
 	s := &Session{v: v, d: moqt.Dialect{Version: v}}
-	s.peer.Init(conn, sendConn{conn, s}, cfg)
+	s.peer.Init(conn, sendConn{conn, egress.HolderOf(conn), s}, cfg)
 	if err := s.peer.Establish(ctx, s.handshake); err != nil {
 		return nil, err
 	}

@@ -9,6 +9,7 @@ import (
 // sendConn is the connection for the sender of groups, which uses the stream codes of moq-lite.
 type sendConn struct {
 	core.Conn
+	egress.Holder
 	s *Session
 }
 

@@ -123,6 +123,7 @@ func (c collector) Collect(ch chan<- prometheus.Metric) {
 	c.collectCache(ch)
 	c.collectAccounts(ch)
 	c.collectListeners(ch)
+	collectFastPath(ch)
 	c.collectRenewals(ch)
 	c.collectAdmission(ch)
 	c.Sessions.Refusals.Each(func(reason string, n uint64) { ch <- counter(refusedDesc, n, reason) })

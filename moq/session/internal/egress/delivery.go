@@ -97,6 +97,9 @@ func (d *Sender) Deliver(b *moq.Broadcast, key moq.TrackKey, opts moq.SubscribeO
 	v.paused.Store(paused)
 	v.objects, v.layers.top = opts.Objects, moq.DefaultTrackInfo.Priority
 	opts.Relayed = d.ToRelay != nil && d.ToRelay()
+	if opts.Relayed {
+		d.job.SetAlone() // a link's rounds can have thousands of subscriptions
+	}
 	if opts.Relayed && !v.replay {
 		v.flowKey = flowKey{b, key.Suffix}
 	}
