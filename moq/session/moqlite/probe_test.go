@@ -10,6 +10,7 @@ import (
 	"testing/synctest"
 	"time"
 
+	"github.com/moqmesh/moqmesh/moq"
 	"github.com/moqmesh/moqmesh/moq/session/core"
 	"github.com/moqmesh/moqmesh/moq/wire/lite"
 )
@@ -132,4 +133,37 @@ func TestProbeAnsweredWrongly(t *testing.T) {
 			})
 		})
 	}
+}
+
+// TestProbeRidesWithFrames: while frames flow, a change is reported together with one of them, and no later than the timer would.
+func TestProbeRidesWithFrames(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		const frameTime = 33 * time.Millisecond
+		viewer, publisher := newSide(1), newSide(2)
+		w := publisher.local(t, "v")
+		c, s := join(t, lite.V05, viewer, publisher)
+		defer c.Close(core.CodeNoError, "")
+		defer viewer.subscribe(t, moq.SubscribeOptions{}).Close()
+		var got atomic.Uint64
+		go c.Probe(func(m lite.Probe) { got.Store(m.Bitrate) })
+		time.Sleep(time.Second)
+
+		rate, changed := uint64(1000), time.Now()
+		for group := range uint64(60) {
+			if got.Load() == rate || group == 0 {
+				rate, changed = 2*rate, time.Now()
+				s.conn.change(func() { s.conn.sendRate = rate })
+			}
+			time.Sleep(frameTime)
+			synctest.Wait()
+			if group > 0 && got.Load() == rate {
+				t.Fatalf("a report was sent by itself, before group %d", group)
+			}
+			write(t, w, group, "frame")
+			synctest.Wait()
+			if late := time.Since(changed); got.Load() != rate && late >= 100*time.Millisecond {
+				t.Fatalf("no report %v after a change", late)
+			}
+		}
+	})
 }
