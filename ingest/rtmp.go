@@ -21,6 +21,7 @@ import (
 
 	"github.com/moqmesh/moqmesh/internal/backoff"
 	"github.com/moqmesh/moqmesh/internal/media/rtmpchunk"
+	"github.com/moqmesh/moqmesh/internal/rawtcp"
 	"github.com/moqmesh/moqmesh/media"
 )
 
@@ -71,7 +72,7 @@ func (s *Server) takeRTMP(ctx context.Context, conn net.Conn, admitted func()) e
 	defer conn.Close()
 	defer context.AfterFunc(ctx, func() { cut(conn) })()
 	conn.SetDeadline(time.Now().Add(2 * handshakeTimeout))
-	c, err := acceptRTMP(conn, conn)
+	c, err := acceptRTMP(rawtcp.For(conn), conn)
 	if record, ok := errors.AsType[tls.RecordHeaderError](err); ok && record.Conn != nil && record.RecordHeader[0] == rtmpchunk.Plain {
 		return errWantTLS
 	}

@@ -40,6 +40,14 @@ type conn struct {
 	gathered *[]byte    // nil = writes go to the socket
 }
 
+// Unwrap returns the plain socket of a connection from [Listen], for a user that gathers no writes, and otherwise c.
+func Unwrap(c net.Conn) net.Conn {
+	if ours, ok := c.(*conn); ok {
+		return ours.TCPConn
+	}
+	return c
+}
+
 var gatherBuffers = sync.Pool{New: func() any { return new([]byte) }}
 
 func (c *conn) Write(p []byte) (int, error) {

@@ -4,6 +4,9 @@ import (
 	"crypto/tls"
 	"net"
 	"syscall"
+	"unsafe"
+
+	"golang.org/x/sys/unix"
 )
 
 // QuickAck makes the kernel acknowledge what was just read at once. Peers that
@@ -22,6 +25,7 @@ func QuickAck(c net.Conn) {
 		return
 	}
 	_ = raw.Control(func(fd uintptr) {
-		_ = syscall.SetsockoptInt(int(fd), syscall.IPPROTO_TCP, syscall.TCP_QUICKACK, 1)
+		on := int32(1) // the call is raw for the reason that package rawtcp gives
+		_, _, _ = unix.RawSyscall6(unix.SYS_SETSOCKOPT, fd, unix.IPPROTO_TCP, unix.TCP_QUICKACK, uintptr(unsafe.Pointer(&on)), unsafe.Sizeof(on), 0)
 	})
 }

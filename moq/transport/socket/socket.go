@@ -16,6 +16,7 @@ import (
 	"sync"
 	"time"
 
+	"github.com/moqmesh/moqmesh/internal/rawtcp"
 	"github.com/moqmesh/moqmesh/internal/unsent"
 	"github.com/moqmesh/moqmesh/moq/transport/qmux"
 	"github.com/moqmesh/moqmesh/moq/wire"
@@ -44,7 +45,8 @@ func Agreed(c *tls.Conn) string {
 func New(c net.Conn, cfg qmux.Config) *qmux.Conn {
 	cfg.Version = qwire.V01
 	cfg.LocalAddr, cfg.RemoteAddr = c.LocalAddr(), c.RemoteAddr()
-	return qmux.New(&pipe{Limiter: unsent.NewLimiter(c), socket: c, in: bufio.NewReaderSize(c, qwire.MaxRecord), over: make(chan struct{})}, cfg)
+	bytes := rawtcp.For(unsent.Unwrap(c))
+	return qmux.New(&pipe{Limiter: unsent.NewLimiter(c), socket: c, to: bytes, in: bufio.NewReaderSize(bytes, qwire.MaxRecord), over: make(chan struct{})}, cfg)
 }
 
 // pipe implements [qmux.Pipe] over a socket.
@@ -52,6 +54,7 @@ type pipe struct {
 	*unsent.Limiter
 
 	socket net.Conn
+	to     io.Writer // writes to socket
 	in     *bufio.Reader
 	record []byte // the last record read
 	out    []byte // scratch of the writer
@@ -90,7 +93,7 @@ func (p *pipe) read() ([]byte, error) {
 // WriteMessage sends p as one record.
 func (p *pipe) WriteMessage(b []byte) error {
 	p.out = qwire.AppendRecord(p.out[:0], b)
-	if _, err := p.socket.Write(p.out); err != nil {
+	if _, err := p.to.Write(p.out); err != nil {
 		return err
 	}
 	return p.Wrote(len(p.out))

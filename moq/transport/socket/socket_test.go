@@ -151,7 +151,7 @@ func TestCloseOfAStuckPeer(t *testing.T) {
 		t.Fatal(err)
 	}
 	<-out.writing // of the handshake
-	p := &pipe{socket: client, over: make(chan struct{})}
+	p := &pipe{socket: client, to: client, over: make(chan struct{})}
 	wrote := make(chan error, 1)
 	go func() { wrote <- p.WriteMessage([]byte("x")) }()
 	<-out.writing
