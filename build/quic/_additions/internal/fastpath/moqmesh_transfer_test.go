@@ -225,10 +225,21 @@ func when(f fate, condition func(n, size int) bool) func(int, int) fate {
 	}
 }
 
+// outages loses everything for a tenth of a second, after each thousand packets.
+func outages() func(int, int) fate {
+	var end time.Time
+	return when(lost, func(n, _ int) bool {
+		if n%1000 == 0 {
+			end = time.Now().Add(100 * time.Millisecond)
+		}
+		return time.Now().Before(end)
+	})
+}
+
 var scenarios = map[string]scenario{
 	"clean":       {},
 	"loss":        {fates: oneIn(20, lost), exit: "recovery"},
-	"outages":     {fates: when(lost, func(n, _ int) bool { return n%1000 >= 950 && n%1000 < 990 })},
+	"outages":     {fates: outages()},
 	"reordering":  {fates: oneIn(15, overtaken)},
 	"duplicates":  {fates: oneIn(2, doubled)},
 	"key updates": {fates: oneIn(200, lost), rekey: true},
