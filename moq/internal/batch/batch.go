@@ -33,16 +33,24 @@ func PoolOf(ctx context.Context) *Pool {
 	return pool
 }
 
+// The states of a job.
+const (
+	idle      = iota
+	scheduled // it is in a batch
+	running
+	again // it is running, and has been scheduled since it began
+)
+
 // Job is work that is done again whenever it has been scheduled. Its runs do not overlap, and each sees what earlier ones did.
 type Job struct {
-	pool      *Pool
-	work      func()
-	scheduled atomic.Bool   // the job is in a batch
-	alone     atomic.Bool   // see SetAlone
-	wake      chan struct{} // has a token if the job has a batch to lead, or Serve has to return
+	pool  *Pool
+	work  func()
+	state atomic.Int32
+	alone atomic.Bool   // see SetAlone
+	wake  chan struct{} // has a token if the job has a batch to lead, or Serve has to return
 
-	running sync.Mutex
-	serving bool // guarded by running
+	mu      sync.Mutex // held during a run, so that Serve can wait for the last one
+	serving bool       // guarded by mu
 
 	// Guarded by the pool's mutex:
 	members []*Job // of the batch that this job leads
@@ -55,18 +63,27 @@ func NewJob(pool *Pool, work func()) *Job {
 		pool = new(Pool)
 	}
 	j := &Job{pool: pool, work: work, wake: make(chan struct{}, 1)}
-	j.scheduled.Store(true) // a job cannot lead before it is served
+	j.state.Store(scheduled) // a job cannot lead before it is served
 	return j
 }
 
 // SetAlone keeps the job out of the batches of others from now on. That is for jobs that can take long.
 func (j *Job) SetAlone() { j.alone.Store(true) }
 
-// Schedule has the job run soon. It does not block.
+// Schedule arranges for the job to run soon. It does not block.
 func (j *Job) Schedule() {
-	if j.scheduled.Swap(true) {
-		return
+	for {
+		switch state := j.state.Load(); {
+		case state == scheduled, state == again, j.state.CompareAndSwap(running, again):
+			return
+		case j.state.CompareAndSwap(idle, scheduled):
+			j.enqueue()
+			return
+		}
 	}
+}
+
+func (j *Job) enqueue() {
 	if j.pool.join(j) {
 		j.signal()
 	}
@@ -134,17 +151,21 @@ func (j *Job) Serve(ctx context.Context) {
 }
 
 func (j *Job) setServing(serving bool) {
-	j.running.Lock()
-	defer j.running.Unlock()
+	j.mu.Lock()
+	defer j.mu.Unlock()
 	j.serving = serving
 }
 
-// run waits at most for one other run: the job stays scheduled until it has the lock.
+// run does the work. A job joins no batch while it runs, so no leader waits for another.
 func (j *Job) run() {
-	j.running.Lock()
-	defer j.running.Unlock()
-	j.scheduled.Store(false)
+	j.state.Store(running)
+	j.mu.Lock()
 	if j.serving {
 		j.work()
+	}
+	j.mu.Unlock()
+	if !j.state.CompareAndSwap(running, idle) {
+		j.state.Store(scheduled)
+		j.enqueue()
 	}
 }

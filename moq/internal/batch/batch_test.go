@@ -23,7 +23,7 @@ func TestBatchesAreBounded(t *testing.T) {
 		var pool Pool
 		var runs atomic.Int64
 		leader := NewJob(&pool, func() {})
-		leader.scheduled.Store(false) // it leads before it is served, like a goroutine that does not get to run
+		leader.state.Store(idle) // it leads before it is served, like a goroutine that does not get to run
 		var jobs []*Job
 		for range 3 * size {
 			jobs = append(jobs, serve(t.Context(), &pool, func() { runs.Add(1) }))
@@ -37,7 +37,7 @@ func TestBatchesAreBounded(t *testing.T) {
 			j.Schedule()
 			synctest.Wait()
 		}
-		if waiting := size - 1; len(leader.members) != size || runs.Load() < int64(len(jobs)-waiting) || jobs[0].scheduled.Load() {
+		if waiting := size - 1; len(leader.members) != size || runs.Load() < int64(len(jobs)-waiting) || jobs[0].state.Load() != idle {
 			t.Errorf("the leader has %d members, and %d jobs have run", len(leader.members), runs.Load())
 		}
 
@@ -89,5 +89,31 @@ func TestEveryChangeIsSeen(t *testing.T) {
 			})
 		}
 		all.Wait()
+	})
+}
+
+// TestRunningJobHoldsUpNoSecondBatch: a job that is scheduled while it runs is run again, and others do not wait for it meanwhile.
+func TestRunningJobHoldsUpNoSecondBatch(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		var pool Pool
+		var slowRuns, otherRuns atomic.Int64
+		release := make(chan struct{})
+		slow := serve(t.Context(), &pool, func() {
+			slowRuns.Add(1)
+			<-release
+		})
+		other := serve(t.Context(), &pool, func() { otherRuns.Add(1) })
+
+		slow.Schedule()
+		other.Schedule()
+		synctest.Wait()
+		if otherRuns.Load() != 2 {
+			t.Errorf("the other job has run %d times, want 2", otherRuns.Load())
+		}
+		close(release)
+		synctest.Wait()
+		if slowRuns.Load() != 2 {
+			t.Errorf("the slow job has run %d times, want 2", slowRuns.Load())
+		}
 	})
 }

@@ -98,7 +98,7 @@ func (d *Sender) Deliver(b *moq.Broadcast, key moq.TrackKey, opts moq.SubscribeO
 	v.objects, v.layers.top = opts.Objects, moq.DefaultTrackInfo.Priority
 	opts.Relayed = d.ToRelay != nil && d.ToRelay()
 	if opts.Relayed {
-		d.job.SetAlone() // a link's rounds can have thousands of subscriptions
+		d.job.SetAlone() // a link's rounds encrypt much more than a viewer's
 	}
 	if opts.Relayed && !v.replay {
 		v.flowKey = flowKey{b, key.Suffix}
