@@ -21,7 +21,7 @@ type backlog struct {
 }
 
 // AllowBacklog lets c queue more received packets than quic-go does, while the memory that all connections share for it lasts.
-// After a pause of the process the socket is read faster than packets are decrypted, and at 200 Mbit/s quic-go's 256 packets
+// After a pause of the process the socket is read faster than the loop decrypts packets, and at 200 Mbit/s quic-go's 256 packets
 // are those of 14 ms.
 func (c *Conn) AllowBacklog() {
 	q := &c.receivedPackets

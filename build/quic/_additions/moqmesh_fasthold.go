@@ -13,9 +13,9 @@ type hold struct {
 	written written
 }
 
-// written is what a step has to send. Usually one stream has got data, and the framer has not been told of it.
+// written is what a step has to send. Usually one stream has new data, and the framer has not been told of it.
 type written struct {
-	lone    streamFrameGetter // nil if no stream or several have got data
+	lone    streamFrameGetter // nil if no stream or several have new data
 	id      protocol.StreamID // of lone
 	several bool              // the framer knows them all
 }
@@ -52,7 +52,7 @@ func (h *hold) end() (w written) {
 	return w
 }
 
-// queueForFlush leaves a stream that has got data to the next Flush, and reports whether one will come.
+// queueForFlush leaves a stream that has new data to the next Flush, and reports whether one will come.
 func (c *Conn) queueForFlush(id protocol.StreamID, s streamFrameGetter) (held bool) {
 	if !c.fast.on.Load() {
 		return false
@@ -73,12 +73,19 @@ func (c *Conn) queueForFlush(id protocol.StreamID, s streamFrameGetter) (held bo
 	return true
 }
 
-// reorderWithoutWaking does what updateStreamPriority does without waking the loop, if the fast path is on. A new order gives
-// the connection nothing new to send.
-func (c *Conn) reorderWithoutWaking(id protocol.StreamID) (done bool) {
-	if !c.fast.on.Load() {
+// reorderIdle does what updateStreamPriority does without waking the loop, if the stream is not in the framer's queues. One that
+// is needs the loop: the framer skips a stream between the change of its priority and the update.
+func (c *Conn) reorderIdle(id protocol.StreamID) (done bool) {
+	if !c.fast.on.Load() || c.framer.isActive(id) {
 		return false
 	}
 	c.framer.UpdateStreamPriority(id)
 	return true
+}
+
+func (f *framer) isActive(id protocol.StreamID) bool {
+	f.mutex.Lock()
+	defer f.mutex.Unlock()
+	_, active := f.activeStreams[id]
+	return active
 }

@@ -32,13 +32,13 @@ import (
 //
 //  1. Only the holder of the turn touches what quic-go reserves for its loop.
 //  2. Only the loop waits for the turn. Others try it, and otherwise leave their work to the loop, as they do without a fast
-//     path. So one connection never holds up a goroutine that serves many.
+//     path. So a goroutine that serves many connections waits for none, and a reader gives each only a share of its time.
 //  3. Whoever gives up the turn has set the connection's timer, has woken the loop, or is the reader and will answer.
-//  4. Only the loop handles timeouts, other paths and the end of the connection.
+//  4. Only the loop handles the loss and idle timeouts, other paths and the end of the connection.
 //  5. Each packet of the flight is newer than all packets of the history, and counts as outstanding and in flight. quic-go
 //     never adds to its history, or looks for lost packets, before the packets concerned are handed over.
 //  6. The framer knows every stream that has data, except for one that is held for a Flush or sent by its step. A step bypasses
-//     the framer only if the connection is quiet. Whatever others have queued since then, they have woken the loop for.
+//     the framer only if the connection is quiet. Whoever has given the framer data since then has woken the loop.
 //
 // # Lock order
 //
@@ -55,9 +55,10 @@ type fastPath struct {
 	recovery *ackhandler.FastRecovery
 	packer   *packetPacker
 	sealer   handshake.ShortHeaderSealer
-	quiet    bool                      // nothing was left to send at the last look, and only plain acknowledgements have arrived since
-	bypass   bool                      // a step of a quiet connection is sending, without asking the framer
-	written  written                   // what that step has to send
+	quiet    bool    // nothing was left to send when last checked, and only plain acknowledgements have arrived since
+	bypass   bool    // a step of a quiet connection is sending, without asking the framer
+	written  written // what that step has to send
+	share    fastpath.Share
 	frames   [4]ackhandler.StreamFrame // room for the frames of a usual packet
 }
 
@@ -131,16 +132,15 @@ func (c *Conn) awaitTurn(roomToSend <-chan struct{}) (waited bool) {
 
 // tryTurn takes the turn if it is free and the connection is open. The fast path is on.
 func (c *Conn) tryTurn() (taken bool) {
+	if c.closeErr.Load() != nil {
+		return false
+	}
 	if fastpath.Force() {
 		fastpath.Count(fastpath.Forced)
 		return false
 	}
 	if !c.fast.turn.TryLock() {
 		fastpath.Count(fastpath.Busy)
-		return false
-	}
-	if c.closeErr.Load() != nil {
-		c.fast.turn.Unlock()
 		return false
 	}
 	return true

@@ -2,6 +2,7 @@ package quic
 
 import (
 	"github.com/quic-go/quic-go/internal/fastpath"
+	"github.com/quic-go/quic-go/internal/monotime"
 	"github.com/quic-go/quic-go/internal/udp"
 	"github.com/quic-go/quic-go/internal/wire"
 )
@@ -27,7 +28,7 @@ func (t *Transport) readFast(conn udp.Conn) udp.Conn {
 	return &t.reader
 }
 
-// ReadPacket answers the packets so far before it can come to wait.
+// ReadPacket answers the packets so far before it may block.
 func (r *fastReader) ReadPacket() (udp.Packet, error) {
 	if len(r.heard) > 0 && (r.socket == nil || !r.socket.Buffered()) {
 		r.answer()
@@ -44,7 +45,7 @@ func (r *fastReader) answer() {
 	r.heard = r.heard[:0]
 }
 
-// receiveFast passes a packet with a short header to its connection, and reports whether there is one.
+// receiveFast passes a packet with a short header to its connection, and reports whether it has found the connection.
 func (t *Transport) receiveFast(p receivedPacket) (passed bool) {
 	id, err := wire.ParseConnectionID(p.data, t.connIDLen)
 	if err != nil {
@@ -63,7 +64,7 @@ func (t *Transport) receiveFast(p receivedPacket) (passed bool) {
 	return true
 }
 
-// connOf returns the connection of a handler, or nil if that has closed.
+// connOf returns the connection of a handler, or nil if the connection has closed.
 func connOf(handler packetHandler) *Conn {
 	switch h := handler.(type) {
 	case *pathReceiver:
@@ -85,6 +86,9 @@ func (c *Conn) receiveInTurn(p receivedPacket) (handled bool) {
 	case c.pathManagerOutgoing.Load() != nil || !addrsEqual(p.remoteAddr, c.conn.RemoteAddr()):
 		tally.Count(fastpath.Path)
 		return false
+	case c.fast.share.Exceeded(p.rcvTime):
+		tally.Count(fastpath.Limit)
+		return false
 	case !c.receivedPackets.Empty(): // the packet must not overtake them
 		tally.Count(fastpath.Busy)
 		return false
@@ -93,6 +97,7 @@ func (c *Conn) receiveInTurn(p receivedPacket) (handled bool) {
 	if _, err := c.handleOnePacket(p, 0, activePathID); err != nil {
 		c.setCloseError(&closeError{err: err})
 	}
+	c.fast.share.Charge(p.rcvTime, monotime.Now())
 	if c.fast.recovery.TakeUnusual() || c.receivedPacketHandler.AckOwed() {
 		c.fast.quiet = false
 	}

@@ -64,10 +64,13 @@ func (c *Conn) appendStreamPackets(
 
 // hasOtherFrames reports whether anything but STREAM and ACK frames is waiting.
 func (c *Conn) hasOtherFrames() bool {
-	if c.fast.bypass { // whoever has queued one has woken the loop, except for our own change of connection id
-		return c.connIDManager.HasRetireConnectionIDFrame()
+	if c.framer.hasControlFrames() {
+		return true
 	}
-	return c.framer.hasControlFrames() || c.datagramQueue.Peek() != nil || c.cryptoStreamManager.HasData(protocol.Encryption1RTT)
+	if c.fast.bypass { // whoever has queued a datagram since the connection became quiet has woken the loop
+		return false
+	}
+	return c.datagramQueue.Peek() != nil || c.cryptoStreamManager.HasData(protocol.Encryption1RTT)
 }
 
 // hasControlFrames is the first half of HasData.
@@ -141,7 +144,7 @@ func (c *Conn) endBypass() {
 	c.fast.written.tell(c.framer)
 }
 
-// registerFastPacket notes a packet in the flight. One that reports a blocked stream, or has got no data after all, is left
+// registerFastPacket notes a packet in the flight. One that reports a blocked stream, or has no data after all, is left
 // to quic-go.
 func (c *Conn) registerFastPacket(p *shortHeaderPacket, ecn protocol.ECN, now monotime.Time) {
 	if len(p.Frames) > 0 || len(p.StreamFrames) == 0 {

@@ -13,7 +13,8 @@ import (
 // cheaper than a SendStream, and meant for streams that fit into a packet. It does nothing and returns false if the fast path
 // is off or credit is lacking. OpenUniStream and its writes then tell the peer that we are blocked.
 //
-// Such a stream is never reset. STOP_SENDING is ignored, which RFC 9000 §3.5 allows once all data have been sent.
+// Such a stream is never reset, so STOP_SENDING is ignored. That deviates from RFC 9000 §3.5 if the stream is still queued or
+// has to be repeated. Its one frame tells the peer the final size, as RESET_STREAM would.
 func (c *Conn) TrySendStream(head, body []byte, urgency int8) (queued bool) {
 	size := protocol.ByteCount(len(head) + len(body))
 	if !c.fast.on.Load() || fastpath.Force() || size > min(protocol.MaxPacketBufferSize, c.peerParams.Load().InitialMaxStreamDataUni) {

@@ -51,8 +51,14 @@ func (h *sentPacketHandler) recovering() bool {
 		h.ptoCount > 0 || h.largeLosses.Packets > 0 || !h.appDataPackets.lossTime.IsZero()
 }
 
-// onlyAcksIn reports whether all packets of the history lie in a range, and carry nothing but acknowledgements.
+// maxAcksSearched bounds the work for an ACK frame, of which a peer can put hundreds into a packet.
+const maxAcksSearched = 32
+
+// onlyAcksIn reports whether the history has only a few packets, which lie in a range and carry nothing but acknowledgements.
 func (h *sentPacketHandler) onlyAcksIn(r wire.AckRange) bool {
+	if h.hist.Len() > maxAcksSearched {
+		return false
+	}
 	for pn, p := range h.hist.Packets() {
 		if pn < r.Smallest || p.IsAckEliciting() || p.IsPathProbePacket || p.EncryptionLevel != protocol.Encryption1RTT {
 			return false

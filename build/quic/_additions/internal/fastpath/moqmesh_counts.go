@@ -1,4 +1,4 @@
-// Package fastpath counts the work of the fast path, and the reasons why connections leave it.
+// Package fastpath decides when connections leave the fast path without a reason in the protocol, and counts its work and exits.
 package fastpath
 
 import "sync/atomic"
@@ -19,7 +19,7 @@ const (
 	Control  // a packet without stream data, or with other frames too, was sent while the flight had packets
 	Timeout  // the loss detection timer fired
 	Path     // a packet came by another path, or the connection moved to one
-	Limit    // the flight or the socket was full
+	Limit    // the flight or the socket was full, or the connection had used its share of the reader's time
 	Busy     // another goroutine had the connection's turn, or packets were waiting for it
 	Forced   // a test asked for hand-overs at random
 
