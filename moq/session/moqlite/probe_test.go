@@ -145,7 +145,7 @@ func TestProbeRidesWithFrames(t *testing.T) {
 		defer c.Close(core.CodeNoError, "")
 		defer viewer.subscribe(t, moq.SubscribeOptions{}).Close()
 		var got atomic.Uint64
-		go c.Probe(func(m lite.Probe) { got.Store(m.Bitrate) })
+		go func() { _ = c.Probe(func(m lite.Probe) { got.Store(m.Bitrate) }) }()
 		time.Sleep(time.Second)
 
 		rate, changed := uint64(1000), time.Now()
