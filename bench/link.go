@@ -15,6 +15,8 @@ import (
 var linkLoads = []Load{
 	{Name: "link-hd", Rate: 30, FrameBytes: 25000, GroupFrames: 60, Viewers: 40, Broadcasts: 40},
 	{Name: "link-hd-path", Rate: 30, FrameBytes: 25000, GroupFrames: 60, Viewers: 40, Broadcasts: 40, Paths: true},
+	{Name: "link-hd-16", Rate: 30, FrameBytes: 25000, GroupFrames: 60, Viewers: 16, Broadcasts: 16}, // for slow cores
+	{Name: "link-sd", Rate: 30, FrameBytes: 4000, GroupFrames: 60, Viewers: 40, Broadcasts: 40},
 	{Name: "link-small", Rate: 2, FrameBytes: 300, GroupFrames: 2, Viewers: 40, Broadcasts: 2000},
 	{Name: "link-small-path", Rate: 2, FrameBytes: 300, GroupFrames: 2, Viewers: 40, Broadcasts: 2000, Paths: true},
 }

@@ -40,7 +40,7 @@ func ComparedNamed(names []string) (picked []Load, err error) {
 	for _, name := range names {
 		i := slices.IndexFunc(all, func(l Load) bool { return l.Name == name })
 		if i < 0 {
-			return nil, fmt.Errorf("unknown load %q, want hd-path, hd-chain, chat, audio, sd, hd, link-hd, link-small, link-hd-path, link-small-path, audio-objects or sd-objects", name)
+			return nil, fmt.Errorf("unknown load %q, want hd-path, hd-chain, chat, audio, sd, hd, link-hd, link-hd-16, link-sd, link-small, link-hd-path, link-small-path, audio-objects or sd-objects", name)
 		}
 		picked = append(picked, all[i])
 	}
