@@ -20,7 +20,7 @@ func Unmodified() bool {
 // additions are what unmodified quic-go lacks, and what its users notice. A test keeps the manual equal to this list.
 var additions = []struct{ name, without string }{
 	{"congestion control by delay", "New Reno slows down for each lost packet, which delays video on lossy networks, such as mobile ones"},
-	{"the fast path for sending", "a relay needs about 1.5 times the CPU time for each viewer"},
+	{"the fast path for sending", "a relay needs a third more CPU time for each viewer"},
 	{"the fallback to small packets", "MTU discovery is off by default, so packets have 1,200 bytes, and datagrams that do not fit one are lost"},
 	{"fast detection of one-way links", "failover takes about a second when a link fails only towards the peer"},
 	{"measurement of inbound loss", "routes are priced by the loss against the direction of the media"},
