@@ -45,6 +45,7 @@ func (r *Relay) takeQUIC(pc net.PacketConn, cfg *conf.Relay) (err error) {
 	}
 	r.log.Info("listening", "addr", r.quic.Addr().String(), "kind", "quic", "sockets", r.quic.Sockets())
 	logBuild(r.log, cfg.QUIC)
+	logFastPath(r.log, cfg.QUIC)
 	return nil
 }
 
@@ -92,6 +93,19 @@ func logBuild(log *slog.Logger, c conf.QUIC) {
 			"cure", "install a package, run make build, or see build/quic/README.md")
 	}
 	log.Info("congestion control", "kind", string(c.Congestion))
+}
+
+// logFastPath says why the fast path is not what quic.fast_path asks for, or is turned off.
+func logFastPath(log *slog.Logger, c conf.QUIC) {
+	switch {
+	case quicbuild.Unmodified(): // logBuild has said so
+	case c.QLog != "":
+		log.Info("the fast path is off", "reason", "quic.qlog is set")
+	case os.Getenv("QUIC_GO_FAST_PATH") != "":
+		log.Info("quic.fast_path may be overridden", "reason", "QUIC_GO_FAST_PATH is set, which is meant for tests")
+	case !c.FastPath:
+		log.Info("the fast path is off", "reason", "quic.fast_path is false")
+	}
 }
 
 // quicConfig converts the settings of QUIC.

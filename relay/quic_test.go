@@ -39,3 +39,24 @@ func TestLogBuild(t *testing.T) {
 		}
 	}
 }
+
+// TestLogFastPath: a relay says why it does without the fast path, and nothing if it uses it.
+func TestLogFastPath(t *testing.T) {
+	for _, c := range []struct {
+		quic           conf.QUIC
+		variable, want string
+	}{
+		{conf.QUIC{FastPath: true}, "", ""},
+		{conf.QUIC{}, "", "quic.fast_path is false"},
+		{conf.QUIC{FastPath: true, QLog: "traces"}, "", "quic.qlog is set"},
+		{conf.QUIC{}, "on", "QUIC_GO_FAST_PATH is set"},
+	} {
+		t.Setenv("QUIC_GO_FAST_PATH", c.variable)
+		var l testlog.Log
+		logFastPath(l.Logger(), c.quic)
+		silent := c.want == "" || quicbuild.Unmodified()
+		if got := l.String(); silent && got != "" || !silent && !strings.Contains(got, c.want) {
+			t.Errorf("%+v logs %q", c, got)
+		}
+	}
+}
