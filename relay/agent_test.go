@@ -110,9 +110,10 @@ func TestAdminState(t *testing.T) {
 	write(t, track, 0, "hello")
 	expect(t, sub, 0, "hello")
 	eventually(t, "all sessions are counted", func() bool { return n.state(t).Sessions == 3 })
+	eventually(t, "the frame is counted", func() bool { return n.state(t).SentBytes > 0 })
 	s := n.state(t)
 	if s.Viewers != 2 || len(s.Publishers) != 1 || s.Publishers["tn_x"] != 1 || strings.Join(s.Live, " ") != "pub view" ||
-		s.SentBytes == 0 || s.ScopeRev != 1 || s.RelayID == "" || s.Node != "https://edge.example/" || s.Version != conf.Build || time.Since(s.Started) > time.Hour {
+		s.ScopeRev != 1 || s.RelayID == "" || s.Node != "https://edge.example/" || s.Version != conf.Build || time.Since(s.Started) > time.Hour {
 		t.Errorf("state %+v", s)
 	}
 	if closed, err := n.agent().CloseTokens(bounded(t), []string{"view", "nobody's", ""}); err != nil || closed != 2 {

@@ -134,6 +134,7 @@ func TestCatalogForLateViewers(t *testing.T) {
 	for _, scheme := range allTransports {
 		expect(t, dial(t, n.url(scheme, "/")).view(t, "x", "catalog.json"), 0, "{", "}")
 	}
+	n.counted(t, prefix+`subscriptions_opened_total{role="subscriber",tier=""}`, 1)
 	if begun, _ := n.upstreams(); begun != 1 {
 		t.Errorf("%d upstream subscriptions, want 1", begun)
 	}

@@ -39,6 +39,9 @@ func TestGaugesReturnToZero(t *testing.T) {
 				return m.value[prefix+what+"_opened"+labels] - m.value[prefix+what+"_closed"+labels]
 			}
 			for _, what := range []string{"subscriptions", "viewers"} {
+				for _, role := range []string{"publisher", "subscriber"} {
+					n.counted(t, prefix+what+`_opened_total{role="`+role+`",tier=""}`, 1)
+				}
 				if out, in := open(what, "publisher"), open(what, "subscriber"); out != 1 || in != 1 {
 					t.Fatalf("%s open: %v to viewers, %v from publishers, want one each", what, out, in)
 				}

@@ -64,6 +64,17 @@ func (n *node) scrape(t *testing.T) metrics {
 	return m
 }
 
+// counted waits until a counter has reached a value, and returns that scrape. A relay counts what it has sent, so a frame
+// can arrive before it or its subscription is counted.
+func (n *node) counted(t *testing.T, series string, least float64) (m metrics) {
+	t.Helper()
+	eventually(t, fmt.Sprint(series, " reaches ", least), func() bool {
+		m = n.scrape(t)
+		return m.value[series] >= least
+	})
+	return m
+}
+
 // sum adds up the values of a series, whatever its labels.
 func (m metrics) sum(name string) (total float64) {
 	for series, v := range m.value {
@@ -108,12 +119,15 @@ func TestMetricsShape(t *testing.T) {
 		`moqmesh_relay_broadcasts`:                                            1,
 		`moqmesh_relay_draining_sessions`:                                     0,
 	} {
-		if got, ok := m.value[series]; !ok || got != want {
+		if got, ok := n.counted(t, series, want).value[series]; !ok || got != want {
 			t.Errorf("%s = %v (there: %v), want %v", series, got, ok, want)
 		}
 	}
-	const headers = 6 * 8 // at most
-	if got := m.value[`moqmesh_relay_bytes_total{role="publisher",tier=""}`]; got < 60 || got > 60+headers {
+	const (
+		sent    = `moqmesh_relay_bytes_total{role="publisher",tier=""}`
+		headers = 6 * 8 // at most
+	)
+	if got := n.counted(t, sent, 60).value[sent]; got > 60+headers {
 		t.Errorf("%v bytes went out for 60 of payload", got)
 	}
 	pub.leave()
@@ -138,9 +152,13 @@ func TestForwardingIsTimed(t *testing.T) {
 		write(t, w, i, "frame")
 		expect(t, s, i, "frame")
 	}
-	m := n.scrape(t)
-	count, sum := m.value[prefix+`forward_seconds_count{tier=""}`], m.value[prefix+`forward_seconds_sum{tier=""}`]
-	if count != 1 || sum <= 0 || sum > time.Since(began).Seconds() {
+	var count, sum float64
+	eventually(t, "a group is timed", func() bool {
+		m := n.scrape(t)
+		count, sum = m.value[prefix+`forward_seconds_count{tier=""}`], m.value[prefix+`forward_seconds_sum{tier=""}`]
+		return count > 0 && sum > 0
+	})
+	if count != 1 || sum > time.Since(began).Seconds() {
 		t.Errorf("%v groups of 16 timed, %v s in all; want one", count, sum)
 	}
 }

@@ -171,8 +171,10 @@ func TestTracksBeyondThePeersStreamsAreRefused(t *testing.T) {
 			for _, s := range served {
 				s.Close()
 			}
-			pulls := &n.sessions.Tiers.Get("").Ingress
-			eventually(t, "the relay has left", func() bool { return pulls.SubscriptionsClosed.Load() == pulls.SubscriptionsOpened.Load() })
+			eventually(t, "the relay has left", func() bool {
+				begun, ended := n.upstreams()
+				return begun >= uint64(len(served)) && ended == begun
+			})
 			if _, refused := watchAll(t, viewer.Origin, "b/", 5); refused > 0 {
 				t.Errorf("%d tracks were refused after the others had ended", refused)
 			}
