@@ -21,7 +21,7 @@ func Unmodified() bool {
 var additions = []struct{ name, without string }{
 	{"congestion control by delay", "New Reno slows down for each lost packet, which delays video on lossy networks, such as mobile ones"},
 	{"the fast path for sending", "a relay needs a third more CPU time for each viewer"},
-	{"the fallback to small packets", "MTU discovery is off by default, so packets have 1,200 bytes, and datagrams that do not fit one are lost without being counted"},
+	{"the fallback to small packets", "MTU discovery is off by default, so packets have 1,200 bytes, and datagrams that do not fit one are dropped"},
 	{"fast detection of one-way links", "failover takes about a second when a link fails only towards the peer"},
 	{"measurement of inbound loss", "routes are priced by the loss against the direction of the media"},
 	{"detection of links that flow control limits", "a link counts as full only when it has a queue"},

@@ -20,10 +20,12 @@ const datagramQueue = 64
 type datagramSender struct {
 	c     datagramConn
 	below *quic.Conn
+	head  int // the bytes that c adds to each datagram
 	start sync.Once
 	queue chan []byte
 
-	pings  int // so far
+	mu     sync.Mutex // guards what follows
+	pings  int        // so far
 	pinged time.Time
 }
 
@@ -33,16 +35,21 @@ type datagramConn interface {
 	Context() context.Context
 }
 
-// newDatagramSender sends over c. below is c itself or the connection under it.
-func newDatagramSender(c datagramConn, below *quic.Conn) *datagramSender {
-	return &datagramSender{c: c, below: below}
+// newDatagramSender sends over c, which adds head bytes to each datagram. below is c itself or the connection under it.
+func newDatagramSender(c datagramConn, below *quic.Conn, head int) *datagramSender {
+	return &datagramSender{c: c, below: below, head: head}
 }
 
 // maxDatagram is the largest datagram that is queued; most paths take less.
 const maxDatagram = 1400
 
 func (d *datagramSender) send(p []byte) error {
-	if len(p) > maxDatagram {
+	room, supported := datagramRoom(d.below)
+	if !supported || len(p) > maxDatagram {
+		return core.ErrDatagramDropped
+	}
+	if d.head+len(p) > room {
+		d.ping(time.Now())
 		return core.ErrDatagramDropped
 	}
 	d.start.Do(func() {
@@ -57,14 +64,24 @@ func (d *datagramSender) send(p []byte) error {
 	}
 }
 
+// oversized is larger than any UDP payload.
+var oversized [1 << 16]byte
+
+// datagramRoom returns the size of the largest datagram that c can send now. quic-go reveals that only in the error for a larger
+// one, which it returns before it queues anything.
+func datagramRoom(c *quic.Conn) (size int, supported bool) {
+	tooLarge, supported := errors.AsType[*quic.DatagramTooLargeError](c.SendDatagram(oversized[:]))
+	if !supported {
+		return 0, false
+	}
+	return int(tooLarge.MaxDatagramPayloadSize), true
+}
+
 func (d *datagramSender) run() {
 	for {
 		select {
 		case p := <-d.queue:
-			err := d.c.SendDatagram(p) // datagrams that are too large for the path are lost
-			if large := (*quic.DatagramTooLargeError)(nil); errors.As(err, &large) {
-				d.ping(time.Now())
-			}
+			_ = d.c.SendDatagram(p) // it fails if the path has just narrowed or ended, which also loses the packets in flight
 		case <-d.c.Context().Done():
 			return
 		}
@@ -81,6 +98,8 @@ const (
 // send, which never happens if all datagrams are too large. A stream that is reset immediately has
 // no effect on the peer.
 func (d *datagramSender) ping(now time.Time) {
+	d.mu.Lock()
+	defer d.mu.Unlock()
 	if d.pings == maxPings || now.Sub(d.pinged) < pingEvery {
 		return
 	}

@@ -3,10 +3,12 @@ package transport
 import (
 	"bytes"
 	"context"
+	"errors"
 	"fmt"
 	"io"
 	"strings"
 	"testing"
+	"testing/synctest"
 	"time"
 
 	"github.com/moqmesh/moqmesh/internal/test/simlink"
@@ -125,6 +127,41 @@ func TestLongReason(t *testing.T) {
 		want := &core.CloseError{Code: core.CodeProtocolViolation, Reason: reason[:maxCloseReason-1], Remote: true}
 		if err := context.Cause(p.client.Context()); err.Error() != want.Error() || time.Since(start) > time.Second {
 			t.Errorf("closed after %v with %v", time.Since(start), err)
+		}
+	})
+}
+
+// TestDatagramsBeyondThePath: on a clean line, each datagram either arrives or is refused, whatever its size. Only those that
+// nearly fill a packet are refused.
+func TestDatagramsBeyondThePath(t *testing.T) {
+	eachScheme(t, func(t *testing.T, scheme string) {
+		conf := DefaultQUIC()
+		conf.DisablePathMTUDiscovery = true
+		p := join(t, scheme, simlink.Line{Delay: 20 * time.Millisecond}, conf)
+		const alwaysFits = 1150
+		for size := alwaysFits; size <= maxDatagram; size++ {
+			err := p.server.SendDatagram(make([]byte, size))
+			if errors.Is(err, core.ErrDatagramDropped) && size > alwaysFits {
+				continue
+			}
+			ctx, cancel := context.WithTimeout(t.Context(), time.Second)
+			b, lost := p.client.ReceiveDatagram(ctx)
+			cancel()
+			if err != nil || len(b) != size {
+				t.Fatalf("sending %d bytes returned %v, and %d arrived: %v", size, err, len(b), lost)
+			}
+		}
+	})
+}
+
+// TestDatagramsThatThePeerDoesNotTake: they are refused, so that the session counts them.
+func TestDatagramsThatThePeerDoesNotTake(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		conf := DefaultQUIC()
+		conf.EnableDatagrams = false
+		p := join(t, "moqt", simlink.Line{Delay: 20 * time.Millisecond}, conf)
+		if err := p.client.SendDatagram([]byte("unwanted")); !errors.Is(err, core.ErrDatagramDropped) {
+			t.Errorf("SendDatagram = %v, want dropped", err)
 		}
 	})
 }

@@ -24,7 +24,7 @@ type quicConn struct {
 
 func newQUICConn(c *quic.Conn) *quicConn {
 	return &quicConn{
-		openStreams: newOpenStreams(c), c: c, ctx: closeContext(c.Context()), datagrams: newDatagramSender(c, c),
+		openStreams: newOpenStreams(c), c: c, ctx: closeContext(c.Context()), datagrams: newDatagramSender(c, c, 0),
 		codes: codesOf(c.ConnectionState().TLS.NegotiatedProtocol), holder: newHolder(c),
 	}
 }

@@ -61,7 +61,8 @@ func newWTConn(c *quic.Conn, streams *h3Streams, request connectStream, id quic.
 	w := &wtConn{h3Streams: streams, holder: newHolder(c), c: c, request: request, id: uint64(id), linger: linger}
 	w.ctx, w.end = context.WithCancelCause(context.WithoutCancel(c.Context()))
 	context.AfterFunc(c.Context(), func() { w.endUnlessClosing(context.Cause(c.Context())) })
-	w.datagrams = newDatagramSender(requestDatagrams{w}, c)
+	quarterStreamID := w.id / 4 // begins each HTTP datagram (RFC 9297 §2.1)
+	w.datagrams = newDatagramSender(requestDatagrams{w}, c, quicvarint.Len(quarterStreamID))
 	go w.readCapsules()
 	return w
 }
