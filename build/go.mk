@@ -65,7 +65,7 @@ race-build: $(QUIC)
 # Go starts packages in the order given, so the slowest go first.
 SLOWEST   := ./relay ./cluster ./control ./moq/client ./hls/internal/server
 # The additions to quic-go have their tests in the copy.
-ADDITIONS  = $(if $(QUIC),$(addprefix github.com/quic-go/quic-go/internal/,ackhandler fastpath))
+ADDITIONS  = $(if $(QUIC),github.com/quic-go/quic-go $(addprefix github.com/quic-go/quic-go/internal/,ackhandler fastpath))
 UNITS      = $(SLOWEST) $(ADDITIONS) $$($(GO) list -e ./... | grep -v $(addprefix -e /,$(AFTER_UNITS)))
 # The process tests of "make test", which run after the units.
 AFTER_UNITS := test/smoke test/programs
