@@ -98,7 +98,7 @@ func (c *Conn) startFastPath() bool {
 	return true
 }
 
-// endFastPath is called when the loop returns.
+// endFastPath publishes the last counts. The loop calls it before the context of the connection ends.
 func (c *Conn) endFastPath() {
 	if c.fast.on.Load() {
 		c.fast.recovery.Tally().Publish()

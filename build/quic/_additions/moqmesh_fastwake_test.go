@@ -17,8 +17,7 @@ import (
 	"github.com/quic-go/quic-go/testutils/simnet"
 )
 
-// These tests put a step of the fast path into the middle of another goroutine's call. No later packet or timer may be needed
-// to send what that call has left.
+// These tests need the inside of a connection to fix the order of events that otherwise race.
 
 const (
 	quietWindow = 40_000      // of the server, for the whole connection
@@ -118,6 +117,30 @@ func TestCreditDuringABypass(t *testing.T) {
 		step()
 		if got, want := client.connFlowController.SendWindow(), quietWindow+read; got != want {
 			t.Errorf("the client may send %d bytes, want %d", got, want)
+		}
+	})
+}
+
+// TestCountsPrecedeTheEnd: whoever sees that a connection has ended finds all of its events in the totals.
+func TestCountsPrecedeTheEnd(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		server, _ := quietPair(t)
+		queueByte(t, server)
+		time.Sleep(quietAfter)
+		events := func() (sum uint64) {
+			server.FastPathTotals(func(_ string, _ bool, count uint64) { sum += count })
+			return sum
+		}
+		var atEnd uint64
+		cancel := server.ctxCancel
+		server.ctxCancel = func(cause error) {
+			atEnd = events()
+			cancel(cause)
+		}
+		stopAtError(t, server.CloseWithError(0, ""))
+		synctest.Wait()
+		if late := events() - atEnd; late > 0 {
+			t.Errorf("%d events were counted after the end", late)
 		}
 	})
 }
