@@ -278,7 +278,7 @@ func (s scenario) run(t *testing.T, way string) {
 		client.UseFastPath()
 	}
 	path.setFates(s.fates)
-	defer path.setFates(nil) // fates have state, and the next way uses them while this path may still have packets
+	defer path.setFates(nil) // late packets must not use the scenario's random source, which the next subtest shares
 
 	transfer(ctx, t, server, client, streams)
 	checkDatagrams(t, client)
