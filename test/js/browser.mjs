@@ -2,6 +2,7 @@
 
 import { readFile } from "node:fs/promises";
 import { chromium } from "playwright-core";
+import { ConsoleLog } from "./consolelog.mjs";
 import { serve } from "./driver.mjs";
 
 const disabledFeatures = [
@@ -31,7 +32,7 @@ const browser = await chromium.launch({
 });
 
 const pages = new Map();
-const consoles = new Map(); // lines, by page
+const consoles = new Map(); // by page
 
 const operations = {
 	async open({ page, url, limit }) {
@@ -42,10 +43,10 @@ const operations = {
 		const p = await context.newPage();
 		pages.set(page, p);
 		p.setDefaultTimeout(limit);
-		const lines = [];
-		consoles.set(page, lines);
-		p.on("console", (m) => lines.push(`${m.type()}: ${m.text()}`));
-		p.on("pageerror", (err) => lines.push(`uncaught: ${err.stack}`));
+		const log = new ConsoleLog();
+		consoles.set(page, log);
+		p.on("console", (m) => log.add(`${m.type()}: ${m.text()}`));
+		p.on("pageerror", (err) => log.add(`uncaught: ${err.stack}`));
 		await p.goto(url);
 	},
 	// wait waits until the expression is true in the page, and returns its value.
@@ -60,7 +61,10 @@ const operations = {
 		await Promise.all(pages.get(page).workers().map((worker) => worker.evaluate(expression)));
 	},
 	async console({ page }) {
-		return consoles.get(page).join("\n");
+		return consoles.get(page).text();
+	},
+	async timeline({ page }) {
+		return consoles.get(page).timeline();
 	},
 	async reload({ page }) {
 		await pages.get(page).reload();

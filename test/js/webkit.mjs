@@ -41,6 +41,7 @@ serve({
 		await command("POST", `${session}/actions`, { actions: [{ type: "pointer", id: "mouse", actions }] });
 	},
 	console: () => "(WebDriver does not report it)",
+	timeline: () => "(WebDriver does not report it)",
 	screenshot: async ({ path }) => writeFile(path, await command("GET", `${session}/screenshot`), "base64"),
 	close: () => command("POST", `${session}/url`, { url: "about:blank" }),
 }, { close: () => command("DELETE", session) });

@@ -34,7 +34,9 @@ func (b *Browser) OpenURL(t *testing.T, name, address string) Page {
 	t.Cleanup(func() {
 		defer p.must(t, request{Op: "close"}, nil)
 		if t.Failed() {
-			t.Logf("console of page %s:\n%s", p.id, p.Console(t))
+			var timeline string
+			p.must(t, request{Op: "timeline"}, &timeline)
+			t.Logf("console of page %s:\n%s", p.id, timeline)
 			p.Screenshot(t, name+"-failed")
 		}
 	})
