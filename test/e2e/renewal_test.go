@@ -57,9 +57,11 @@ func relayCounts(t *testing.T, metrics string) (opened, renewed int) {
 
 // TestShortTokens: both elements and both commands renew short tokens at the control API, and keep one session each. When the
 // viewer's access reaches its end, the watch page says so.
+//
+// It is not parallel, since a page that starves until its token has expired cannot renew it. 20 s is the shortest life
+// that leaves clients their usual 10 s for a renewal.
 func TestShortTokens(t *testing.T) {
-	testtool.ParallelUnlessLong(t)
-	life, watch := testtool.Rounds(10, 10, 30), time.Duration(testtool.Rounds(25, 25, 305))*time.Second
+	life, watch := testtool.Rounds(20, 20, 30), time.Duration(testtool.Rounds(45, 45, 305))*time.Second
 	b, f := testbrowser.Shared(t), testfleet.New(t, testfleet.Options{})
 	stream := f.StartWithStream(t, nil).ID
 	f.AwaitState(t, "up")
