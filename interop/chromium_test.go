@@ -12,9 +12,10 @@ import (
 	"github.com/moqmesh/moqmesh/internal/test/testtool"
 )
 
-// chromiumCells runs the browser library, the publisher and the player in one Chromium.
-func chromiumCells(t *testing.T, r *testrelay.Relay) {
-	b := testbrowser.Shared(t)
+// TestMatrixInChromium runs the browser library, the publisher and the player in one Chromium. It is not parallel, see
+// expectPictures.
+func TestMatrixInChromium(t *testing.T) {
+	b, r := testbrowser.Shared(t), testrelay.Start(t, testrelay.Config{})
 	t.Run("net", func(t *testing.T) { netCells(t, r, b) })
 	for _, transport := range []string{"webtransport", "websocket"} {
 		t.Run("camera/"+transport, func(t *testing.T) { cameraCell(t, r, b, transport) })
@@ -86,7 +87,8 @@ func fileCell(t *testing.T, r *testrelay.Relay, b *testbrowser.Browser) {
 	}))
 }
 
-// expectPictures demands that the player in the page really shows moving pictures.
+// expectPictures demands that the player in the page really shows moving pictures. Its caller must not be parallel:
+// @moq/net gives a subscription 10 s to begin, even if the page starves meanwhile, and @moq/watch does not subscribe again.
 func expectPictures(t *testing.T, watch testbrowser.Page) {
 	t.Helper()
 	watch.Wait(t, "window.pictures >= 20", nil)

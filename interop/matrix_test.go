@@ -8,7 +8,7 @@ import (
 	"github.com/moqmesh/moqmesh/internal/test/testrelay"
 )
 
-// TestMatrix runs every cell against one relay.
+// TestMatrix runs the cells that need no browser against one relay.
 func TestMatrix(t *testing.T) {
 	t.Parallel()
 	r := testrelay.Start(t, testrelay.Config{})
@@ -18,7 +18,6 @@ func TestMatrix(t *testing.T) {
 	}{
 		{"node", nodeCells},
 		{"moq", mediaCells},
-		{"chromium", chromiumCells},
 	}
 	for _, c := range cells {
 		t.Run(c.name, func(t *testing.T) {

@@ -45,9 +45,9 @@ func TestPlayerOfOthers(t *testing.T) {
 	}
 }
 
-// TestTwoRenditionsInMoqWatch: @moq/watch plays a broadcast with two video renditions, by either catalog.
+// TestTwoRenditionsInMoqWatch: @moq/watch plays a broadcast with two video renditions, by either catalog. It is not parallel,
+// see expectPictures.
 func TestTwoRenditionsInMoqWatch(t *testing.T) {
-	t.Parallel()
 	b, r, name := testbrowser.Shared(t), testrelay.Start(t, testrelay.Config{}), testproc.Unique("renditions")+".hang"
 	testmedia.Publish(t, r, name, testmedia.ClockSource(t, testmedia.TwoRenditions...))
 	r.AwaitAnnounced(t, name)
@@ -58,9 +58,9 @@ func TestTwoRenditionsInMoqWatch(t *testing.T) {
 	}
 }
 
-// TestPublisherForOthers: @moq/watch plays what our element publishes, and moq export records it.
+// TestPublisherForOthers: @moq/watch plays what our element publishes, and moq export records it. It is not parallel, see
+// expectPictures.
 func TestPublisherForOthers(t *testing.T) {
-	t.Parallel()
 	b, r, name := testbrowser.Shared(t), testrelay.Start(t, testrelay.Config{}), testproc.Unique("page")+".hang"
 	attributes := url.Values{"src": {r.URL("https") + name}, "certificate": {r.Fingerprint}, "source": {"camera"}, "height": {"360"}}
 	b.OpenURL(t, "publisher", testmedia.PublisherPage(t)+"/?"+attributes.Encode())
