@@ -89,7 +89,7 @@ func TestShortTokens(t *testing.T) {
 
 	time.Sleep(time.Until(end)) // the subject of the test
 	viewer.Become(t, player+`.error?.message === "Your access has ended"`)
-	expect(t, viewer, fmt.Sprintf(`played > %d`, end.Add(-time.Duration(life)*time.Second/2).UnixMilli()), "true")
+	expect(t, viewer, fmt.Sprintf(`played > %d`, end.Add(-5*time.Second).UnixMilli()), "true")
 	expect(t, camera, `[lost, `+publisher+`.stats.transport]`, "0,WebTransport")
 	opened, renewed := relayCounts(t, f.Origin.InternalURL("/metrics"))
 	t.Logf("%d sessions and %d renewals in %v", opened-before, renewed, watch)
