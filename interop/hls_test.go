@@ -170,7 +170,11 @@ func TestHLS(t *testing.T) {
 	checking.Go(func() { viewer.Follow(ctx, at("https://"+secure, "checker")+"index.m3u8") })
 
 	page := b.Open(t, "hlsjs", map[string]string{"url": at(server.url, "") + "index.m3u8"})
-	awaitHLS(t, page, "s.frames >= 120 && s.audioBytes > 0 && s.parts > 4")
+	awaitHLS(t, page, "s.frames >= 120 && s.audioBytes > 0")
+	// hls.js loads parts only near the live edge (shouldLoadParts), and does not return there by itself after a slow start.
+	var parts int
+	page.Evaluate(t, "hls.media.currentTime = hls.liveSyncPosition, window.parts", &parts)
+	awaitHLS(t, page, fmt.Sprintf("s.parts > %d", parts+4))
 	decodeHLS(t, at(server.url, "")+"index.m3u8", 85, "-t", "3")
 	testproc.Terminate(t, publisher)
 	awaitHLS(t, page, "s.ended")
