@@ -19,8 +19,9 @@ const conformanceCases = 12
 
 // TestConformance has aiomoqt's own client judge the relay, in each draft that it speaks,
 // over QUIC and WebTransport.
+//
+// It is not parallel: its Python processes fill the machine, and would starve the tests beside it.
 func TestConformance(t *testing.T) {
-	t.Parallel()
 	r := testrelay.Start(t, testrelay.Config{})
 	run, wait := testproc.SideBySide(t, 5)
 	defer wait()

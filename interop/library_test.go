@@ -44,8 +44,9 @@ type libraryClient struct {
 
 // TestLibraries runs clients that were made with libraries from package registries. The other end
 // is our own program.
+//
+// It is not parallel: its Python processes fill the machine, and would starve the tests beside it.
 func TestLibraries(t *testing.T) {
-	t.Parallel()
 	r := testrelay.Start(t, testrelay.Config{})
 	run, wait := testproc.SideBySide(t, 6)
 	defer wait()

@@ -48,8 +48,9 @@ const (
 )
 
 // TestMappings compares what aiomoqt's sub_media gets with what its pub_media has sent, object by object.
+//
+// It is not parallel: its Python processes fill the machine, and would starve the tests beside it.
 func TestMappings(t *testing.T) {
-	t.Parallel()
 	film := filepath.Join(t.TempDir(), "film.mp4")
 	testproc.Run(t, "ffmpeg", exec.Command(testproc.Tool(t, "ffmpeg"), append(strings.Fields(
 		"-loglevel error -f lavfi -i testsrc2=size=320x180:rate=30 -f lavfi -i sine=sample_rate=48000 -t 2 "+

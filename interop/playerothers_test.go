@@ -100,8 +100,9 @@ func export(t *testing.T, r *testrelay.Relay, name string) {
 
 // TestChooserWithMoqNet plays with another library over the chooser's transports. The relay takes no
 // session without a token, so that it has to get there.
+//
+// It is not parallel, because @moq/net gives a subscription only 10 s to begin.
 func TestChooserWithMoqNet(t *testing.T) {
-	t.Parallel()
 	b := testbrowser.Shared(t)
 	s := testfleet.StartStage(t, b, 10*time.Minute)
 	for _, transport := range []string{"webtransport", "websocket"} {

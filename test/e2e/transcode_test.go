@@ -17,8 +17,9 @@ import (
 )
 
 // Three workers at two relays share six broadcasts that are watched at both. Two workers are just enough for them.
+//
+// It is not parallel: its ffmpeg processes would starve the browsers of other tests.
 func TestTranscoderPool(t *testing.T) {
-	t.Parallel()
 	const broadcasts, places = 6, 3
 	m := testrelay.NewMesh(t, map[string]testrelay.Plan{"east": {}, "west": {Dials: []string{"east"}}})
 	for _, r := range m {

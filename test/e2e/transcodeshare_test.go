@@ -25,8 +25,9 @@ import (
 )
 
 // One account fills the cheap worker. The second account goes to the expensive one, and only the third causes an eviction.
+//
+// It is not parallel: its ffmpeg processes would starve the browsers of other tests.
 func TestTranscodersShareSlots(t *testing.T) {
-	t.Parallel()
 	m := testrelay.NewMesh(t, map[string]testrelay.Plan{"only": {}})
 	m["only"].Insiders = append(m["only"].Insiders, "127.0.0.1")
 	m.Start(t)
