@@ -132,8 +132,9 @@ func decodeHLS(t *testing.T, url string, frames int, options ...string) {
 
 // TestHLS: a broadcast with B-frames plays in hls.js and ffmpeg, and keeps the rules over HTTP/2. Its recording plays after the end.
 // What a token has read is in the session log.
+//
+// It is not parallel, because its page plays in real time and the other tests of this package can fill the machine.
 func TestHLS(t *testing.T) {
-	t.Parallel()
 	b, r, dir := testbrowser.Shared(t), hlsRelay(t), t.TempDir()
 	key, sign := hlsKey(t)
 	secure, log := testproc.FreeAddr(t), filepath.Join(dir, "sessions")

@@ -19,8 +19,9 @@ import (
 )
 
 // TestPlayerOfOthers plays in our element what other programs publish.
+//
+// It is not parallel, because @moq/publish encodes in real time.
 func TestPlayerOfOthers(t *testing.T) {
-	t.Parallel()
 	b := testbrowser.Shared(t)
 	r := testrelay.Start(t, testrelay.Config{})
 	names := map[string]string{}
