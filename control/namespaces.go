@@ -6,7 +6,7 @@ import (
 	"strings"
 
 	"github.com/moqmesh/moqmesh/internal/replay"
-	"github.com/moqmesh/moqmesh/internal/transcoded"
+	"github.com/moqmesh/moqmesh/internal/sidepath"
 	"github.com/moqmesh/moqmesh/moq/wire"
 	"github.com/moqmesh/moqmesh/token"
 )
@@ -24,8 +24,11 @@ func checkNamespace(path string) error {
 	if replay.Within(path) {
 		return problem(http.StatusBadRequest, "namespace has the segment .rewind, which is reserved for recordings")
 	}
-	if transcoded.Within(path) {
-		return problem(http.StatusBadRequest, "namespace has the segment "+transcoded.Segment+", which is reserved for transcoders")
+	if sidepath.Renditions.Within(path) {
+		return problem(http.StatusBadRequest, "namespace has the segment "+string(sidepath.Renditions)+", which is reserved for transcoders")
+	}
+	if sidepath.Events.Within(path) {
+		return problem(http.StatusBadRequest, "namespace has the segment "+string(sidepath.Events)+", which is reserved for timed events")
 	}
 	return checkName("namespace", path)
 }

@@ -7,7 +7,7 @@ import (
 
 	"github.com/moqmesh/moqmesh/internal/replay"
 	"github.com/moqmesh/moqmesh/internal/route"
-	"github.com/moqmesh/moqmesh/internal/transcoded"
+	"github.com/moqmesh/moqmesh/internal/sidepath"
 	"github.com/moqmesh/moqmesh/moq/wire"
 )
 
@@ -121,10 +121,10 @@ func (o *Origin) announcedLocked(path string) string {
 // with locks held, so it must not block or call back. Call SeparateWith before the origin is used.
 func (o *Origin) SeparateWith(separated func(parent, path string) bool) { o.separated = separated }
 
-// serves reports whether what is announced at a path may answer for that path or one below it. Transcoded renditions come
-// only from those who announce them.
+// serves reports whether what is announced at a path may answer for that path or one below it. What is published beside
+// a broadcast, such as its transcoded renditions, comes only from those who announce it.
 func (o *Origin) serves(announced, path string) bool {
-	return announced == path || !transcoded.Within(path) && (o.separated == nil || !o.separated(announced, path))
+	return announced == path || !sidepath.Within(path) && (o.separated == nil || !o.separated(announced, path))
 }
 
 // isTop reports whether no parent of a path can serve it. The right to publish a broadcast does not include its replays.

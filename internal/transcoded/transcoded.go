@@ -1,34 +1,12 @@
 // Package transcoded names the renditions that a transcoder makes of a broadcast.
 //
-// They are published under a hidden path below their source, NAME/.transcode.hang, with a catalog of their own. Readers add them
-// to the source's renditions while that path is announced, so the source does not depend on a transcoder.
+// They are published beside their source, at NAME/.transcode.hang, with a catalog of their own.
 package transcoded
 
-import "strings"
-
-// Segment is the last segment of the path.
-const Segment = ".transcode.hang"
+import "github.com/moqmesh/moqmesh/internal/sidepath"
 
 // Path is where the renditions of a broadcast are published.
-func Path(source string) string {
-	if source == "" {
-		return Segment
-	}
-	return source + "/" + Segment
-}
-
-// Source undoes Path. Any other path is returned as it is, with ok false.
-func Source(path string) (source string, ok bool) {
-	if path == Segment {
-		return "", true
-	}
-	return strings.CutSuffix(path, "/"+Segment)
-}
-
-// Within reports whether a path has the segment [Segment].
-func Within(path string) bool {
-	return strings.Contains(path, Segment) && strings.Contains("/"+path+"/", "/"+Segment+"/")
-}
+func Path(source string) string { return sidepath.Renditions.Path(source) }
 
 // Origin is the field "transcoded" of a rendition in a transcoder's catalog.
 type Origin struct {

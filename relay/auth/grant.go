@@ -7,7 +7,7 @@ import (
 	"github.com/moqmesh/moqmesh/internal/controlapi/tokenid"
 	"github.com/moqmesh/moqmesh/internal/replay"
 	"github.com/moqmesh/moqmesh/internal/replay/rights"
-	"github.com/moqmesh/moqmesh/internal/transcoded"
+	"github.com/moqmesh/moqmesh/internal/sidepath"
 	"github.com/moqmesh/moqmesh/token"
 )
 
@@ -40,14 +40,14 @@ func (g Grant) MayPublish(path string) bool {
 	if g.isMember() && (replay.Within(g.Root) || replay.Within(path)) {
 		return false
 	}
-	return (g.Peer || !transcoded.Within(g.Root) && !transcoded.Within(path)) && g.covers(g.Publish, path)
+	return (g.Peer || !sidepath.Renditions.Within(g.Root) && !sidepath.Renditions.Within(path)) && g.covers(g.Publish, path)
 }
 
 // MaySubscribe reports whether the grant allows seeing and reading a path, which is relative to Root. Unlike Subscribe.Match,
 // it knows that a path with the segment ".rewind" needs a pattern that names this segment, and that a token for a
-// stream does not reach the streams below it. Transcoded renditions count as their source.
+// stream does not reach the streams below it. Transcoded renditions and the API's events count as their source.
 func (g Grant) MaySubscribe(path string) bool {
-	path, _ = transcoded.Source(path)
+	path, _ = sidepath.Source(path)
 	return g.covers(g.Subscribe, path)
 }
 

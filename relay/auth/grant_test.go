@@ -27,3 +27,25 @@ func TestRenditionsHaveTheRightsOfTheirSource(t *testing.T) {
 		t.Error("a member of the cluster may not publish renditions")
 	}
 }
+
+func TestEventsAreReadAsTheirSourceAndPublishedByPattern(t *testing.T) {
+	const events = "live/cam/.events.hang"
+	for pattern, want := range map[string]struct{ reads, publishes bool }{
+		"live/cam":      {reads: true},
+		"live/*":        {reads: true},
+		"live/cam/**":   {reads: true, publishes: true},
+		events:          {publishes: true},
+		"live/other/**": {},
+	} {
+		patterns, err := token.ParsePatterns([]string{pattern})
+		if err != nil {
+			t.Fatal(err)
+		}
+		for dialled, path := range map[string]string{"": events, "live/cam": ".events.hang", events: ""} {
+			g, _ := grantAt(token.Scope{Publish: patterns, Subscribe: patterns}, dialled, "") // a refusal grants nothing
+			if g.MaySubscribe(path) != want.reads || g.MayPublish(path) != want.publishes {
+				t.Errorf("%s at %q: reads %v, publishes %v; want %+v", pattern, dialled, g.MaySubscribe(path), g.MayPublish(path), want)
+			}
+		}
+	}
+}

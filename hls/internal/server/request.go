@@ -7,7 +7,7 @@ import (
 
 	"github.com/moqmesh/moqmesh/hls/internal/playlist"
 	"github.com/moqmesh/moqmesh/internal/replay"
-	"github.com/moqmesh/moqmesh/internal/transcoded"
+	"github.com/moqmesh/moqmesh/internal/sidepath"
 	"github.com/moqmesh/moqmesh/moq/wire"
 )
 
@@ -77,7 +77,7 @@ func parseRequest(path string) (q request, ok bool) {
 	// Only the one spelling of a name is served. A proxy that verifies tokens may read dots and slashes in another way.
 	clean, err := wire.ParsePath(q.broadcast)
 	slashed := path + "/"
-	return q, err == nil && clean != "" && "/"+clean == path && !replay.Within(clean) && !transcoded.Within(clean) &&
+	return q, err == nil && clean != "" && "/"+clean == path && !replay.Within(clean) && !sidepath.Within(clean) &&
 		!strings.Contains(slashed, "/../") && !strings.Contains(slashed, "/./")
 }
 

@@ -4,7 +4,7 @@ import (
 	"slices"
 
 	"github.com/moqmesh/moqmesh/internal/replay"
-	"github.com/moqmesh/moqmesh/internal/transcoded"
+	"github.com/moqmesh/moqmesh/internal/sidepath"
 	"github.com/moqmesh/moqmesh/token"
 )
 
@@ -43,7 +43,7 @@ func Private(file *token.ScopeFile, scope, streamID, path string) bool {
 	if !restricted || !replay.Within(path) {
 		return false
 	}
-	path, _ = transcoded.Source(path)
+	path, _ = sidepath.Source(path)
 	broadcast, run, ok := replay.Split(path)
 	_, public := slices.BinarySearch(ids, replay.RecordingID(broadcast, run))
 	return !ok || !public

@@ -4,7 +4,8 @@
 // A pattern covers a path that has the segment ".rewind" only if it names that segment itself, as in cam.hang/.rewind/* or
 // **/.rewind/*. So ** and cam.hang/**, which were written before there were recordings, do not give access to them.
 //
-// Transcoded renditions can be read by exactly those who may read their source, and published only by members of the cluster.
+// Transcoded renditions and the control API's events can be read by exactly those who may read their source. Only members of
+// the cluster can publish renditions.
 //
 // Programs that hold an auth.Grant call its MaySubscribe and MayPublish, which apply these rules.
 package rights
@@ -13,7 +14,7 @@ import (
 	"slices"
 
 	"github.com/moqmesh/moqmesh/internal/replay"
-	"github.com/moqmesh/moqmesh/internal/transcoded"
+	"github.com/moqmesh/moqmesh/internal/sidepath"
 	"github.com/moqmesh/moqmesh/token"
 )
 
@@ -33,11 +34,15 @@ func Replays(patterns token.Patterns) token.Patterns {
 // At is [token.Scope.At] under the rule. At a path that has the segment ".rewind", the patterns that remain no longer show
 // whether they named it, so those that did not are left out first.
 func At(s token.Scope, path string) token.Scope {
-	if source, ok := transcoded.Source(path); ok {
-		if !At(s, source).Subscribe.Match("") {
-			return token.Scope{Root: path}
+	if source, ok := sidepath.Source(path); ok {
+		beside := token.Scope{Root: path}
+		if At(s, source).Subscribe.Match("") {
+			beside.Subscribe = token.Patterns{token.Everything}
 		}
-		return token.Scope{Root: path, Subscribe: token.Patterns{token.Everything}}
+		if !sidepath.Renditions.Within(path) && !replay.Within(path) {
+			beside.Publish = s.At(path).Publish
+		}
+		return beside
 	}
 	if replay.Within(path) {
 		s = token.Scope{Publish: Replays(s.Publish.Under(s.Root)), Subscribe: Replays(s.Subscribe.Under(s.Root))}

@@ -7,7 +7,7 @@ import (
 	"strings"
 
 	"github.com/moqmesh/moqmesh/internal/replay"
-	"github.com/moqmesh/moqmesh/internal/transcoded"
+	"github.com/moqmesh/moqmesh/internal/sidepath"
 	"github.com/moqmesh/moqmesh/token"
 )
 
@@ -34,7 +34,7 @@ func Upward(path string) iter.Seq[string] {
 // Separated reports whether another stream begins between a path of an account and one below it, or at the lower one. Both are
 // absolute and clean. file may be nil.
 func Separated(file *token.ScopeFile, upper, lower string) bool {
-	lower, _ = transcoded.Source(lower)
+	lower, _ = sidepath.Source(lower)
 	if lower = replay.Broadcast(lower); len(lower) <= len(upper) {
 		return false
 	}
