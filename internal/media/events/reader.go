@@ -1,0 +1,32 @@
+package events
+
+// Reader returns each record of a timeline once. It takes objects in any order, and from any number of subscriptions.
+type Reader struct {
+	// EventType is that of the timeline. Set it first.
+	EventType string
+
+	// recent and older are the identities that were seen last. A record that is repeated stays among them.
+	recent, older map[Identity]bool
+}
+
+// Read returns the records of an object that are no repeats. skipped and err are those of [Parse].
+func (r *Reader) Read(object []byte) (fresh []Record, skipped int, err error) {
+	records, skipped, err := Parse(object)
+	for _, record := range records {
+		if r.Fresh(record) {
+			fresh = append(fresh, record)
+		}
+	}
+	return fresh, skipped, err
+}
+
+// Fresh reports whether a record is seen for the first time. The reader remembers at least 2 × MaxRecords.
+func (r *Reader) Fresh(record Record) bool {
+	identity := record.Identity(r.EventType)
+	seen := r.recent[identity] || r.older[identity]
+	if r.recent == nil || len(r.recent) >= 2*MaxRecords {
+		r.recent, r.older = make(map[Identity]bool), r.recent
+	}
+	r.recent[identity] = true
+	return !seen
+}

@@ -1,0 +1,122 @@
+package events
+
+import (
+	"fmt"
+	"time"
+
+	"github.com/moqmesh/moqmesh/moq"
+)
+
+// TrackInfo describes the track of a timeline, and other data tracks. They are small, and go before audio and video.
+var TrackInfo = moq.TrackInfo{Priority: 90, MaxAge: 30 * time.Second, Timescale: 1_000_000}
+
+const (
+	// GroupTime is how long a group takes further records, in media time.
+	GroupTime = 500 * time.Millisecond
+	// RepeatInterval is how often a window is repeated, for subscribers that get only what is written after they have joined.
+	RepeatInterval = 2 * time.Second
+)
+
+// Writer puts the records of a timeline on a track. The first object of a group has all records that still apply, and each
+// further one a new record (section 8.3). The methods take the current media time, which becomes the timestamp of the frame.
+// It does not limit the rate. One goroutine at a time uses a Writer.
+type Writer struct {
+	track  *moq.TrackWriter
+	window Window
+	next   uint64           // the number of the next group
+	group  *moq.GroupWriter // nil = none is open
+	now    time.Duration    // the latest time so far: timestamps never go back
+	began  time.Duration    // the time of the newest group
+	listed bool             // the newest group has records
+}
+
+// NewWriter writes a timeline of an event type to a track that was created with [TrackInfo]. Groups count from firstGroup.
+func NewWriter(track *moq.TrackWriter, eventType string, firstGroup uint64) *Writer {
+	return &Writer{track: track, window: Window{EventType: eventType}, next: firstGroup}
+}
+
+// Has reports whether r repeats a record that still applies.
+func (w *Writer) Has(r Record) bool { return w.window.Has(r) }
+
+// Write publishes records, except those that repeat one that still applies. At ErrFull, those before it are published. The
+// group stays open until Advance or EndGroup ends it.
+func (w *Writer) Write(now time.Duration, records ...Record) error {
+	w.now = max(w.now, now)
+	if err := w.endOldGroup(); err != nil {
+		return err
+	}
+	for _, r := range records {
+		added, err := w.window.Add(w.now, r)
+		switch {
+		case added && w.group == nil:
+			err = w.begin()
+		case added:
+			err = w.frame(Encode(r))
+		}
+		if err != nil {
+			return err
+		}
+	}
+	return nil
+}
+
+// Advance ends a group that is GroupTime old, and repeats the window after RepeatInterval. When no record applies any more, a
+// last group says so. Call it with each frame, or a few times a second.
+func (w *Writer) Advance(now time.Duration) error {
+	w.now = max(w.now, now)
+	if err := w.endOldGroup(); err != nil || !w.listed || w.now-w.began < RepeatInterval {
+		return err
+	}
+	w.window.Expire(w.now)
+	if err := w.begin(); err != nil {
+		return err
+	}
+	return w.EndGroup()
+}
+
+func (w *Writer) endOldGroup() error {
+	if w.now-w.began < GroupTime {
+		return nil
+	}
+	return w.EndGroup()
+}
+
+// begin starts a group with the window.
+func (w *Writer) begin() error {
+	group, err := w.track.Group(w.next)
+	if err != nil {
+		return fmt.Errorf("write events: %w", err)
+	}
+	records := w.window.Records()
+	w.group, w.next, w.began, w.listed = group, w.next+1, w.now, len(records) > 0
+	return w.frame(Encode(records...))
+}
+
+func (w *Writer) frame(object []byte) error {
+	if err := w.group.WriteFrame(moq.Frame{Timestamp: uint64(w.now.Microseconds()), Payload: object}); err != nil {
+		w.group.Abort(err)
+		w.group = nil
+		return fmt.Errorf("write events: %w", err)
+	}
+	return nil
+}
+
+// EndGroup ends the open group, if there is one.
+func (w *Writer) EndGroup() error {
+	group := w.group
+	if group == nil {
+		return nil
+	}
+	w.group = nil
+	if err := group.Close(); err != nil {
+		return fmt.Errorf("write events: %w", err)
+	}
+	return nil
+}
+
+// Close ends the track.
+func (w *Writer) Close() error {
+	err := w.EndGroup()
+	w.track.Finish()
+	return err
+}
