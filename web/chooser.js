@@ -294,7 +294,9 @@ export class Chooser extends EventTarget {
     this.#stalls?.tick(now);
     this.#reportStalls(link);
     if (this.#pulse.stopped(now)) return { why: "stalled" };
-    if (link.ping && this.#silent(link)) {
+    const silent = link.ping && this.#silent(link);
+    if (link.ping && !link.continuous && !silent) this.#pulse.alive(now);
+    if (silent) {
       if (this.#descriptor.relays.some(({ url }) => url !== link.relay.url)) return { why: "silent" };
       this.#unanswered = now;
     }

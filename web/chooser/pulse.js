@@ -28,6 +28,11 @@ export class Pulse {
     this.#due = now + this.#limit;
   }
 
+  /** The relay answers pings, and the track's frames may be rare: the wait begins anew. @param {number} now */
+  alive(now) {
+    if (this.#due !== null) this.#due = now + this.#limit;
+  }
+
   /** No frame is awaited: the track is over, or paused. */
   idle() {
     this.#due = this.#began = null;
@@ -36,7 +41,7 @@ export class Pulse {
   /** Another session begins. What was live still is, but has to get there. @param {number} now */
   restart(now) {
     this.#began = null;
-    if (this.#due !== null) this.#due = now + this.#limit;
+    this.alive(now);
   }
 
   /** Whether frames have stopped; says so once. Ask every TICK. @param {number} now */

@@ -169,6 +169,7 @@ export class Film extends EventTarget {
     const session = await join(link.transport);
     session.goingAway.then(() => link.leave());
     link.ping = () => session.ping(broadcast);
+    link.continuous = true;
     link.renew = (token) => session.renew(token);
     this.#link = link;
     this.#session = session;

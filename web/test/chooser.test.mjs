@@ -14,6 +14,7 @@ class Viewer {
   sessions = []; // that are open
   dialled = []; // ids, in order
   pings = null; // when relays were pinged; null: the player cannot
+  continuous = true; // it plays video, and not rare messages
   #log = [];
 
   constructor(relays, api, ahead) {
@@ -52,6 +53,7 @@ class Viewer {
   #play(link) {
     if (this.relays[link.relay.id].full) return link.transport.end({ closeCode: 567, reason: "full; retry-ms=2000" });
     this.sessions.push(link);
+    link.continuous = this.continuous;
     if (this.pings) link.ping = () => this.#ping(this.relays[link.relay.id]);
     link.signal.addEventListener("abort", () => { this.sessions.splice(this.sessions.indexOf(link), 1); });
   }
@@ -142,6 +144,33 @@ test("a relay that answers is not left during a short pause of the publisher", a
   v.relays.near.silent = false;
   assert.equal(await v.watch(2000), "");
   assert.equal(v.pings.length, 3);
+});
+
+test("a relay that answers is kept although messages are rare, and left when it dies", async () => {
+  for (const relays of [{ near: { rtt: 80 }, far: { rtt: 120 } }, { near: { rtt: 80 } }]) {
+    const v = new Viewer(relays);
+    Object.assign(v, { pings: [], continuous: false });
+    assert.equal(await v.watch(200), "on near 80 ms");
+    const [link] = v.sessions;
+    for (const pause of [2000, 7000, 60_000]) {
+      v.relays.near.silent = true;
+      await v.watch(pause);
+      v.relays.near.silent = false;
+      assert.equal(await v.watch(40), "");
+    }
+    assert.equal(link.signal.aborted, false);
+    v.kill("near");
+    await v.watch(8000);
+    assert.equal(link.signal.aborted, true);
+  }
+});
+
+test("a relay that answers but has no more video is left after 1.5 s", async () => {
+  const v = new Viewer({ near: { rtt: 80 }, far: { rtt: 120 } });
+  v.pings = [];
+  await v.watch(5000);
+  v.relays.near.silent = true;
+  assert.equal(await v.watch(1800), "on far 120 ms failover");
 });
 
 test("the only relay is dialled briskly in an outage, but not for long", async () => {
