@@ -2,7 +2,6 @@ package feed
 
 import (
 	"context"
-	"sync"
 	"time"
 
 	"github.com/moqmesh/moqmesh/internal/backoff"
@@ -26,31 +25,11 @@ type Offer struct {
 // Offers calls take with the offer for a broadcast, at once and whenever it changes, one call at a time, until ctx ends. That
 // takes one of a worker's places. The caller checks each track's field Transcoded against the broadcast's own catalog.
 func Offers(ctx context.Context, origin *moq.Origin, broadcast string, take func(Offer)) {
-	path, reader := transcoded.Path(broadcast), moq.Reader{Hidden: true}
-	w := origin.Watch(path, reader)
-	defer w.Close()
-	announced := func() *moq.Broadcast {
-		if b, suffix, err := origin.Find(path, reader); err == nil && suffix == "" { // otherwise the source's publisher would answer
-			return b
-		}
-		return nil
-	}
-	for ctx.Err() == nil {
-		s := Source{Broadcast: announced()}
-		current, stop := context.WithCancel(ctx)
-		var reading sync.WaitGroup
+	followSide(ctx, origin, transcoded.Path(broadcast), func(ctx context.Context, s Source) {
 		if take(Offer{Source: s, Pending: s.Broadcast != nil}); s.Broadcast != nil {
-			reading.Go(func() { s.readOffers(current, take) })
+			s.readOffers(ctx, take)
 		}
-		var err error
-		for err == nil && announced() == s.Broadcast {
-			_, err = w.Wait(ctx)
-		}
-		stop()
-		if reading.Wait(); err != nil {
-			return
-		}
-	}
+	})
 }
 
 // readOffers subscribes to the catalog again whenever it ends: when a worker dies or is full, a standby has the same path.
