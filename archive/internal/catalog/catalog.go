@@ -5,6 +5,7 @@ package catalog
 import (
 	"github.com/moqmesh/moqmesh/archive/internal/store"
 	"github.com/moqmesh/moqmesh/internal/media/catalog"
+	"github.com/moqmesh/moqmesh/internal/media/events"
 )
 
 // The kinds of tracks that have a timeline.
@@ -22,6 +23,12 @@ func Tracks(c store.Catalogs) map[string]store.Format {
 	for _, e := range catalog.Documents(c).Entries() {
 		tracks[e.Name] = store.Format{Kind: e.Kind, Hang: e.Hang, MSF: e.MSF}
 	}
+	for _, t := range catalog.Documents(c).DataTracks() {
+		if !IsData(tracks[t.Name]) {
+			tracks[t.Name] = dataFormat(t)
+		}
+	}
+	delete(tracks, events.APITrack) // the name is the archive's
 	return tracks
 }
 

@@ -14,8 +14,9 @@ import (
 type Replay struct {
 	Run      string
 	Ended    bool
-	Catalogs store.Catalogs   // the publisher's newest
-	Tracks   map[string]Track // all audio and video that the recording has
+	Catalogs store.Catalogs          // the publisher's newest
+	Tracks   map[string]Track        // all audio and video that the recording has
+	Data     map[string]store.Format // and all its data tracks
 }
 
 // Track is a recorded track of audio or video.
@@ -45,6 +46,7 @@ func (r Replay) Hang() []byte {
 	}
 	root := catalog.Object{}
 	maps.Copy(root, catalog.Fields(r.Catalogs.Hang))
+	r.listHangData(root)
 	root["run"] = catalog.Encode(r.Run)
 	root["replay"] = catalog.Encode(map[string]any{"run": r.Run, "ended": r.Ended, "tracks": tracks})
 	return catalog.Encode(root)
@@ -57,7 +59,7 @@ func (r Replay) MSF() []byte {
 	if root == nil {
 		return nil
 	}
-	entries := root.List("tracks")
+	entries := r.withMSFData(root.List("tracks"))
 	var timelines []catalog.Object
 	for _, entry := range entries {
 		name := catalog.Get[string](entry, "name")

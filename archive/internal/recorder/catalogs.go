@@ -95,19 +95,28 @@ func (v *versions) add(ctx context.Context, run *store.Run, track string, doc js
 			return err
 		}
 	}
-	group, stored := v.w.Highest()
+	if err := appendGroup(ctx, v.w, moq.Frame{Timestamp: uint64(time.Now().UnixMilli()), Payload: doc}); err != nil {
+		return err
+	}
+	v.last = doc
+	return nil
+}
+
+// appendGroup stores a frame as the next group of a track that the archive writes itself.
+func appendGroup(ctx context.Context, w *store.Writer, f moq.Frame) error {
+	group, stored := w.Highest()
 	if stored {
 		group++
 	}
-	if _, _, err := v.w.Resume(ctx, group); err != nil {
+	if _, _, err := w.Resume(ctx, group); err != nil {
 		return err
 	}
-	defer v.w.Leave(group)
-	if err := v.w.Append(group, moq.Frame{Timestamp: uint64(time.Now().UnixMilli()), Payload: doc}); err != nil {
+	defer w.Leave(group)
+	if err := w.Append(group, f); err != nil {
 		return err
 	}
-	if v.last, err = doc, v.w.Finish(group, true); err != nil {
-		v.w.Abandon(group)
+	if w.Finish(group, true) != nil {
+		w.Abandon(group)
 	}
 	return nil
 }

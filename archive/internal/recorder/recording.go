@@ -15,6 +15,7 @@ import (
 	"github.com/moqmesh/moqmesh/archive/internal/catalog"
 	"github.com/moqmesh/moqmesh/archive/internal/store"
 	"github.com/moqmesh/moqmesh/internal/backoff"
+	"github.com/moqmesh/moqmesh/internal/media/events"
 	"github.com/moqmesh/moqmesh/internal/media/hlsindex"
 	"github.com/moqmesh/moqmesh/internal/share"
 	"github.com/moqmesh/moqmesh/internal/share/quota"
@@ -58,6 +59,7 @@ type recording struct {
 	formats  map[string]store.Format // by the run's catalogs
 	target   *store.Run
 	tracks   map[string]*trackState
+	emptied  bool // the catalogs list no media any more, and a track had finished
 	index    hlsIndex
 	limit    fetchLimit
 	room     *quota.Lease // see reserve
@@ -102,7 +104,7 @@ func (r *recording) run(ctx context.Context, changed <-chan struct{}) error {
 	tick := time.NewTicker(time.Second)
 	defer tick.Stop()
 	var drained <-chan time.Time
-	for !r.complete(drained != nil) {
+	for !r.complete(drained != nil, false) {
 		select {
 		case news := <-r.newsc:
 			r.note(news)
@@ -132,6 +134,9 @@ func (r *recording) run(ctx context.Context, changed <-chan struct{}) error {
 			}
 			drained = time.After(drainTimeout)
 		case <-drained:
+			if r.complete(true, true) {
+				return nil
+			}
 			return errMoved
 		case <-ctx.Done():
 			return context.Cause(ctx)
@@ -165,11 +170,12 @@ func (r *recording) begin(ctx context.Context, changed <-chan struct{}) error {
 	r.startIndex(ctx)
 	r.log.Info("recording", "run", r.target.ID)
 	for _, t := range r.target.Tracks() { // the catalogs may have dropped it while we were away
-		if !t.Ended() && !isCatalog(t.Name) {
+		if !t.Ended() && !isCatalog(t.Name) && t.Name != events.APITrack {
 			r.start(ctx, t.Name)
 		}
 	}
 	r.applyCatalogs(ctx)
+	r.startAPIEvents(ctx)
 	r.work.Go(func() { r.enter(ctx) })
 	r.cfg.Begun(r.target, r.again)
 	return nil
@@ -225,18 +231,21 @@ func (r *recording) applyCatalogs(ctx context.Context) {
 		if err := r.versions[track].add(ctx, r.target, track, news.doc); err != nil {
 			r.warn("catalog not recorded", track, err)
 		}
-		if len(catalog.Tracks(news.with(store.Catalogs{}))) > 0 { // the last one may be empty, to say goodbye
+		if supersedes(news, kept) {
 			kept = news.with(kept)
 		}
 	}
 	listed := catalog.Tracks(r.catalogs)
 	kept.Hang = r.index.extend(kept.Hang, listed)
+	r.emptied = catalog.OnlyData(listed) && r.anyFinished()
 	r.target.Expect(maps.Clone(listed))
 	r.target.SetCatalogs(kept)
+	later := r.formats != nil
 	r.formats = catalog.Tracks(kept)
 	for _, name := range r.cfg.Tracks {
 		listed[name] = store.Format{}
 	}
+	delete(listed, events.APITrack)
 	for name, t := range r.tracks {
 		// An index goes on with gaps when its rendition leaves the catalog.
 		if _, ok := listed[name]; !ok && t.stop == nil {
@@ -250,6 +259,9 @@ func (r *recording) applyCatalogs(ctx context.Context) {
 			t.dropped = time.Time{}
 			r.describe(name)
 		} else if !isCatalog(name) {
+			if later && catalog.IsData(r.formats[name]) {
+				r.admitWhole(name)
+			}
 			r.start(ctx, name)
 		}
 	}
@@ -291,12 +303,16 @@ func (r *recording) start(ctx context.Context, name string) {
 	if generated {
 		from, invented = r.index.tracks, false
 	}
+	heard := func() { r.heard.Store(time.Now().UnixNano()) }
+	if r.incidental(name) { // it says nothing about the publisher's identity, or about the end of the media
+		invented, heard = false, func() {}
+	}
 	r.work.Go(func() {
 		defer stop()
 		var err error
 		for failures := 1; ; failures++ {
 			c := trackCopy{broadcast: from, run: r.target, limit: r.limit, name: name, format: format, prove: invented && failures > 1, generated: generated}
-			c.heard = func() { r.heard.Store(time.Now().UnixNano()) }
+			c.heard = heard
 			c.returned = r.returned && failures == 1
 			if err = c.copy(copying); err == nil || copying.Err() != nil || invented && errors.Is(err, errRenumbered) {
 				break
@@ -345,19 +361,19 @@ func (r *recording) advance(now time.Time) {
 }
 
 func (r *recording) anyFinished() bool {
-	for _, t := range r.tracks {
-		if t.finished {
+	for name, t := range r.tracks {
+		if t.finished && !r.incidental(name) {
 			return true
 		}
 	}
-	return false
+	return r.emptied
 }
 
 // complete reports whether the publisher has ended the broadcast: all tracks that had content have ended, and so have the catalogs or
-// the announcement.
-func (r *recording) complete(withdrawn bool) bool {
+// the announcement. Once they have had their time to drain, data tracks need not have ended.
+func (r *recording) complete(withdrawn, drained bool) bool {
 	for name, t := range r.tracks {
-		if t.stop != nil && r.target.Track(name) != nil {
+		if t.stop != nil && r.target.Track(name) != nil && (!drained || !r.incidental(name)) {
 			return false
 		}
 	}

@@ -8,6 +8,7 @@ import (
 	"sync"
 	"time"
 
+	"github.com/moqmesh/moqmesh/archive/internal/catalog"
 	"github.com/moqmesh/moqmesh/archive/internal/store"
 	"github.com/moqmesh/moqmesh/internal/replay"
 	"github.com/moqmesh/moqmesh/internal/share"
@@ -16,6 +17,9 @@ import (
 
 // edgeWait is how long a track is watched for its newest group. Caches on the way can answer with an older one first.
 const edgeWait = 500 * time.Millisecond
+
+// silentWait is how long a track may take to bring a group that it has already.
+const silentWait = 2 * time.Second
 
 // SourceID returns the id that the publisher of a run knows it by.
 func SourceID(run *store.Run) string { return cmp.Or(run.Provenance().Source, run.ID) }
@@ -82,16 +86,18 @@ func (c *trackCopy) findFloor(ctx context.Context) (release func(), err error) {
 			return release, err
 		}
 		release = sync.OnceFunc(sub.Close)
-		if c.floor, err = newestGroup(ctx, sub, wakec); err != nil {
+		if c.floor, err = newestGroup(ctx, sub, wakec, catalog.IsData(c.format)); err != nil {
 			return release, err
 		}
 	}
 	return release, c.run.EditProvenance(func(p *store.Provenance) { p.Floors[c.name] = c.floor })
 }
 
-// newestGroup returns the highest group that a subscription brings within edgeWait of the first, or the end of the track.
-func newestGroup(ctx context.Context, sub *moq.Subscription, wakec <-chan struct{}) (newest uint64, err error) {
+// newestGroup returns the highest group that a subscription brings within edgeWait of the first, or the end of the track. If a
+// sparse track has been silent for a while, its first group is new, and so are those that follow: it returns that one.
+func newestGroup(ctx context.Context, sub *moq.Subscription, wakec <-chan struct{}, sparse bool) (newest uint64, err error) {
 	var settled <-chan time.Time
+	began := time.Now()
 	saw := func(group uint64) {
 		if newest = max(newest, group); settled == nil {
 			settled = time.After(edgeWait)
@@ -99,6 +105,9 @@ func newestGroup(ctx context.Context, sub *moq.Subscription, wakec <-chan struct
 	}
 	for {
 		for g, ok := sub.Next(); ok; g, ok = sub.Next() {
+			if sparse && settled == nil && time.Since(began) > silentWait {
+				return g.Sequence(), nil
+			}
 			saw(g.Sequence())
 		}
 		for d, ok := sub.NextDatagram(); ok; d, ok = sub.NextDatagram() {

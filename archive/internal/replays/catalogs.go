@@ -70,8 +70,12 @@ func (s *source) feedVersions(ctx context.Context, w *moq.TrackWriter, period ti
 // describe returns what the catalogs say about a run, given what they said before.
 func describe(run *store.Run, before catalog.Replay) catalog.Replay {
 	now := catalog.Replay{Run: run.ID, Ended: run.Ended(), Catalogs: run.Catalogs(), Tracks: make(map[string]catalog.Track)}
+	now.Data = make(map[string]store.Format)
 	for _, t := range run.Tracks() {
 		ended, format, e := t.Ended(), t.Format(), t.Extent()
+		if catalog.IsData(format) && e.Groups > 0 {
+			now.Data[t.Name] = format
+		}
 		if format.Kind == "" || e.Groups == 0 {
 			continue
 		}

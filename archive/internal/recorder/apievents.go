@@ -1,0 +1,180 @@
+package recorder
+
+import (
+	"context"
+	"fmt"
+	"slices"
+	"time"
+
+	"github.com/moqmesh/moqmesh/archive/internal/catalog"
+	"github.com/moqmesh/moqmesh/archive/internal/store"
+	"github.com/moqmesh/moqmesh/internal/media/events"
+	"github.com/moqmesh/moqmesh/internal/media/hlsindex/feed"
+	"github.com/moqmesh/moqmesh/internal/timing"
+	"github.com/moqmesh/moqmesh/moq"
+)
+
+// apiEvents stores the events that the control API publishes beside a broadcast, as one more track of its run. The API's
+// publishers replace each other, so the track has groups of its own. Each has one object, with all records that still apply.
+type apiEvents struct {
+	target *store.Run
+	run    string // that the publisher's catalog names; "" = none
+	warn   func(error)
+
+	w       *store.Writer // nil = the run has no such track yet
+	reader  events.Reader
+	window  events.Window
+	written time.Duration // the timestamp of the newest group
+	unsaved bool          // the window has records that no group has
+}
+
+// startAPIEvents records the events of the control API until ctx ends.
+func (r *recording) startAPIEvents(ctx context.Context) {
+	a := &apiEvents{
+		target: r.target, run: catalog.Run(r.catalogs),
+		reader: events.Reader{EventType: events.EventType}, window: events.Window{EventType: events.EventType},
+		warn: func(err error) { r.warn("events not recorded", events.APITrack, err) },
+	}
+	if t := r.target.Track(events.APITrack); t != nil {
+		t.Reopen(ctx)
+	}
+	objects := make(chan feed.EventObject)
+	r.work.Go(func() {
+		feed.APIEvents(ctx, r.cfg.Origin, r.name, func(o feed.EventObject) {
+			select {
+			case objects <- o:
+			case <-ctx.Done():
+			}
+		})
+	})
+	r.work.Go(func() { a.record(ctx, objects) })
+}
+
+func (a *apiEvents) record(ctx context.Context, objects <-chan feed.EventObject) {
+	if err := a.recall(ctx); err != nil && ctx.Err() == nil { // events may then be stored twice, which readers allow for
+		a.warn(err)
+	}
+	tick := time.NewTicker(time.Second)
+	defer tick.Stop()
+	for {
+		select {
+		case o := <-objects:
+			if !a.leftOut(ctx, o.Written) {
+				a.take(ctx, o)
+			}
+		case <-tick.C:
+			if a.unsaved {
+				a.save(ctx)
+			}
+			if a.w != nil {
+				_ = a.w.Advance() // the store logs its errors
+			}
+		case <-ctx.Done():
+			if a.w != nil {
+				_ = a.w.Close() // as above
+			}
+			return
+		}
+	}
+}
+
+// recall reads the last groups that an earlier recording has stored, because the API may still have their events.
+func (a *apiEvents) recall(ctx context.Context) error {
+	t := a.target.Track(events.APITrack)
+	if t == nil {
+		return nil
+	}
+	since := t.Extent().Last - store.Recent.Milliseconds()
+	groups, err := t.Groups(ctx, store.Query{Pages: func(e store.Extent) bool { return e.Last >= since }})
+	if err != nil {
+		return err
+	}
+	for _, g := range slices.DeleteFunc(groups, func(g store.Group) bool { return g.Date < since }) {
+		for f, err := range t.Stored(ctx, g.Number) {
+			if err != nil {
+				return err
+			}
+			a.written = t.Time(f.Timestamp)
+			a.add(f.Payload)
+		}
+	}
+	return nil
+}
+
+// leftOut reports whether an object is from before recording was switched on. It waits for media to tell its age by.
+func (a *apiEvents) leftOut(ctx context.Context, written time.Duration) bool {
+	resumed := a.target.Provenance().Resumed
+	for resumed != 0 {
+		for _, t := range a.target.Tracks() {
+			if e := t.Extent(); t.Format().Kind != "" && e.Groups > 0 && e.Last >= resumed {
+				age, recorded := t.Time(e.MaxTime)-written, time.Duration(e.Last-resumed)*time.Millisecond
+				return age > recorded+events.RepeatInterval
+			}
+		}
+		if timing.Sleep(ctx, minRetry) != nil {
+			return true
+		}
+	}
+	return false
+}
+
+// take stores an object that has new records. Now and then it stores a repeat, so that long events outlive retention.
+func (a *apiEvents) take(ctx context.Context, o feed.EventObject) {
+	before := a.written
+	if o.Written > before || before-o.Written > events.TrackInfo.MaxAge { // timestamps go back only if those of the media do
+		a.written = o.Written
+	}
+	a.window.Expire(a.written)
+	if a.add(o.Payload) || a.written-before >= events.Linger && len(a.window.Records()) > 0 {
+		a.save(ctx)
+	} else {
+		a.written = before
+	}
+}
+
+// add puts the new records of an object into the window, and reports whether there are any.
+func (a *apiEvents) add(object []byte) (added bool) {
+	records, skipped, err := events.Parse(object)
+	if err != nil {
+		a.warn(err)
+	} else if skipped > 0 {
+		a.warn(fmt.Errorf("%d records are malformed or too large", skipped))
+	}
+	for _, record := range records {
+		if !feed.OfRun(record, a.run) || !a.reader.Fresh(record) {
+			continue
+		}
+		// With its own time, a record that arrives late does not expire before it is stored.
+		if _, err := a.window.Add(min(a.written, record.Time), record); err != nil {
+			a.warn(err)
+			continue
+		}
+		added = true
+	}
+	return added
+}
+
+// save stores the window as a group. If that fails, it is due again.
+func (a *apiEvents) save(ctx context.Context) {
+	err := a.open()
+	if err == nil {
+		timestamp := uint64(a.written.Microseconds())
+		err = appendGroup(ctx, a.w, moq.Frame{Timestamp: timestamp, Payload: events.Encode(a.window.Records()...)})
+	}
+	if a.unsaved = err != nil; a.unsaved && ctx.Err() == nil && !a.target.Deleted() {
+		a.warn(err)
+	}
+}
+
+func (a *apiEvents) open() error {
+	if a.w != nil {
+		return nil
+	}
+	w, err := a.target.Record(events.APITrack, events.TrackInfo)
+	if err != nil {
+		return err
+	}
+	w.Describe(catalog.APIEvents(), false)
+	a.w = w
+	return nil
+}
