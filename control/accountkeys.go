@@ -35,6 +35,9 @@ func (s accountAPI) addAccountKey(ctx context.Context, in *newAccountKeyRequest)
 	}
 	out.Body.Key = access.NewAccountKey(in.Scope)
 	about(ctx, "accounts", in.Scope, "keys", out.Body.ID)
+	if err := promise(ctx, out); err != nil {
+		return nil, err
+	}
 	err := s.store.AddAccountKey(ctx, store.AccountKey{
 		ID: out.Body.ID, Scope: in.Scope, Name: out.Body.Name, SecretHash: access.Hash(out.Body.Key), Created: out.Body.Created,
 	})

@@ -67,6 +67,9 @@ func (s accountAPI) addAccount(ctx context.Context, in *newAccount) (*madeAccoun
 	out.Body.Account, out.Body.Key = showAccount(a), access.NewAccountKey(a.Scope)
 	a.SecretHash = access.Hash(out.Body.Key)
 	about(ctx, "accounts", a.Scope)
+	if err := promise(ctx, out); err != nil {
+		return nil, err
+	}
 	if err := s.store.AddAccount(ctx, a); err != nil {
 		return nil, err
 	}

@@ -18,7 +18,7 @@ type channelTest struct{ Body apitypes.ChannelTestBody }
 type ChannelResult = apitypes.ChannelResult
 
 // errNoChannel is returned to who wants to test what is not there.
-var errNoChannel = problem(409, "there is no channel for alerts: name one in the fleet file, under alerts")
+var errNoChannel = problem(409, "there is no channel for alerts: name one in the fleet file, under alerts").as(codeNotConfigured)
 
 // testAlert sends a test alert to every channel, from this instance.
 func (s fleetAPI) testAlert(ctx context.Context, _ *nothing) (*channelTest, error) {

@@ -3,7 +3,6 @@ package control
 import (
 	"cmp"
 	"context"
-	"encoding/json"
 	"net/http"
 	"reflect"
 	"slices"
@@ -15,7 +14,6 @@ import (
 
 	"github.com/moqmesh/moqmesh/control/heartbeat"
 	"github.com/moqmesh/moqmesh/control/internal/store"
-	"github.com/moqmesh/moqmesh/internal/build"
 )
 
 // smallBody is the default limit for a request body, in bytes.
@@ -30,6 +28,8 @@ type call struct {
 	role         Role   // of operators; "" = Read for GET, else Administer
 	name         string // operationId, and its label in metrics
 	summary      string
+	tag          string       // "" = by its path and its callers; see tags
+	frequent     bool         // accounts make it many times a second, as they do the calls for tokens
 	status       int          // on success; 0 = 200, or 204 without a body
 	body         int64        // limit in bytes; 0 = smallBody
 	sent         reflect.Type // type of the body, where the handler decodes it itself
@@ -108,10 +108,10 @@ func (s *Server) register(api huma.API) {
 	add(s, api, call{method: "GET", path: "/v1/recordings", who: accountCall, name: "list-recordings", summary: "List the recordings of an account or a stream"}, recordings.listRecordings)
 	add(s, api, call{method: "POST", path: "/v1/recordings/{id}/clip", who: accountCall, role: Operate, name: "clip", summary: "Get addresses at which a recording, or a part of it, can be played and downloaded"}, recordings.clip)
 	add(s, api, call{method: "PATCH", path: "/v1/recordings/{id}", who: accountCall, role: Operate, name: "change-recording", summary: "Open a recording to the anonymous viewers of its stream, or close it"}, recordings.changeRecording)
-	add(s, api, call{method: "PATCH", path: "/v1/streams/{id}/recordings", who: accountCall, role: Operate, name: "change-stream-recordings", summary: "Open or close all that a stream has recorded so far"}, recordings.changeOfStream)
+	add(s, api, call{method: "PATCH", path: "/v1/streams/{id}/recordings", who: accountCall, role: Operate, name: "change-stream-recordings", tag: "recordings", summary: "Open or close all that a stream has recorded so far"}, recordings.changeOfStream)
 	add(s, api, call{method: "DELETE", path: "/v1/recordings/{id}", who: accountCall, role: Operate, name: "remove-recording", summary: "Have archives delete a recording", status: 202}, recordings.removeRecording)
-	add(s, api, call{method: "DELETE", path: "/v1/streams/{id}/recordings", who: accountCall, role: Operate, name: "remove-stream-recordings", summary: "Have archives delete what a stream has recorded so far", status: 202}, recordings.removeOfStream)
-	add(s, api, call{method: "DELETE", path: "/v1/accounts/{scope}/recordings", who: accountCall, name: "remove-account-recordings", summary: "Have archives delete what an account has recorded so far", status: 202}, recordings.removeOfAccount)
+	add(s, api, call{method: "DELETE", path: "/v1/streams/{id}/recordings", who: accountCall, role: Operate, name: "remove-stream-recordings", tag: "recordings", summary: "Have archives delete what a stream has recorded so far", status: 202}, recordings.removeOfStream)
+	add(s, api, call{method: "DELETE", path: "/v1/accounts/{scope}/recordings", who: accountCall, name: "remove-account-recordings", tag: "recordings", summary: "Have archives delete what an account has recorded so far", status: 202}, recordings.removeOfAccount)
 	add(s, api, call{method: "GET", path: "/v1/archives", who: operatorKey, name: "list-archives", summary: "List the archives that have reported"}, recordings.listArchives)
 	add(s, api, call{method: "DELETE", path: "/v1/archives/{id}", who: operatorKey, name: "forget-archive", summary: "Forget an archive that is gone for good, and the list of its recordings"}, recordings.forgetArchive)
 	add(s, api, call{method: "POST", path: "/v1/archives/{id}/report", who: meterKey, name: "archive-report", summary: "Report the recordings of an archive and get orders for it", body: maxReportBody}, recordings.report)
@@ -128,7 +128,7 @@ func (s *Server) register(api huma.API) {
 	add(s, api, call{method: "POST", path: "/v1/tokens/refresh", who: viewerToken, publishers: true, name: "refresh", summary: "Renew the token of a viewer or a publisher", refused: seatLost}, viewers.refresh)
 	add(s, api, call{method: "GET", path: "/v1/tokens", who: ownerKey, name: "list-tokens", summary: "List valid tokens and the relays where they are in use"}, tokens.listTokens)
 	add(s, api, call{method: "DELETE", path: "/v1/tokens/{id}", who: ownerKey, role: Operate, name: "kick", summary: "Close a token, end its sessions on all relays, and end its seat"}, tokens.kick)
-	add(s, api, call{method: "DELETE", path: "/v1/streams/{id}/viewers", who: accountCall, role: Operate, name: "kick-viewers", summary: "Close the tokens of all viewers of a stream, and end their sessions and seats"}, tokens.kickViewers)
+	add(s, api, call{method: "DELETE", path: "/v1/streams/{id}/viewers", who: accountCall, role: Operate, name: "kick-viewers", tag: "tokens", summary: "Close the tokens of all viewers of a stream, and end their sessions and seats"}, tokens.kickViewers)
 	add(s, api, call{method: "POST", path: "/v1/measurements", who: viewerToken, name: "measure", summary: "Report measured latencies of relays, or stalls"}, s.players.measure)
 
 	add(s, api, call{method: "POST", path: "/v1/fleet/heartbeat", who: meterKey, members: true, name: "heartbeat", summary: "Report the state of a relay and get orders for it",
@@ -147,7 +147,7 @@ func (s *Server) register(api huma.API) {
 		mesh: reflect.TypeFor[meshDocument]()}, agents.connect)
 
 	add(s, api, call{method: "POST", path: "/v1/members/tickets", who: operatorKey, name: "invite", summary: "Create a ticket with which one relay can join within an hour", status: 201}, s.joins.invite)
-	add(s, api, call{method: "POST", path: "/v1/members", who: everybody, name: "join", summary: "Join the fleet with a ticket"}, s.joins.join)
+	add(s, api, call{method: "POST", path: "/v1/members", who: everybody, name: "join", tag: agentsTag, summary: "Join the fleet with a ticket"}, s.joins.join)
 	add(s, api, call{method: "POST", path: "/v1/members/check-in", who: memberKey, name: "check-in", summary: "Confirm a membership", refused: refusals{"410": "The relay was removed"}}, s.joins.checkIn)
 	add(s, api, call{method: "GET", path: "/v1/members", who: operatorKey, name: "list-members", summary: "List the relays that have joined"}, s.joins.list)
 	add(s, api, call{method: "DELETE", path: "/v1/members/{id}", who: operatorKey, name: "remove-member", summary: "End the access of a relay that has joined"}, s.joins.remove)
@@ -173,6 +173,7 @@ func (s *Server) register(api huma.API) {
 func add[I, O any](s *Server, api huma.API, c call, handle func(context.Context, *I) (*O, error)) {
 	op := huma.Operation{
 		Method: c.method, Path: c.path, OperationID: c.name, Summary: c.summary, DefaultStatus: c.status,
+		Tags:         []string{c.group()},
 		MaxBodyBytes: cmp.Or(c.body, smallBody),
 		Middlewares:  huma.Middlewares{s.metrics.measure, s.gate.admit(c)},
 	}
@@ -188,6 +189,10 @@ func add[I, O any](s *Server, api huma.API, c call, handle func(context.Context,
 	}
 	if c.byOperators() {
 		op.Extensions = map[string]any{"x-role": c.needs()}
+	}
+	if c.takesKey() {
+		op.Parameters = []*huma.Param{keyParameter(c)}
+		op.Middlewares = append(op.Middlewares, noteAttempt)
 	}
 	schemas := api.OpenAPI().Components.Schemas
 	content := func(t reflect.Type) map[string]*huma.MediaType {
@@ -233,10 +238,12 @@ func add[I, O any](s *Server, api huma.API, c call, handle func(context.Context,
 		}
 		ctx, cancel := context.WithTimeout(store.WithAccount(ctx, callerOf(ctx).scope), storeTime)
 		defer cancel()
-		var out *O
-		err := s.audit.recorded(ctx, c.name, func(ctx context.Context) (err error) {
-			out, err = handle(ctx, in)
-			return err
+		out, err := once(ctx, s.retries, c, func(ctx context.Context) (out *O, err error) {
+			err = s.audit.recorded(ctx, c.name, func(ctx context.Context) (err error) {
+				out, err = handle(ctx, in)
+				return err
+			})
+			return out, err
 		})
 		if err != nil {
 			return nil, s.explain(err)
@@ -248,30 +255,14 @@ func add[I, O any](s *Server, api huma.API, c call, handle func(context.Context,
 // handler serves the public listener.
 func (s *Server) handler() http.Handler {
 	mux := http.NewServeMux()
-	schemes := map[string]*huma.SecurityScheme{string(relayAccess): {Type: "http", Scheme: "bearer", Description: "a node token; or a client certificate"}}
-	for who, description := range map[credential]string{
-		viewerToken: "the token of a descriptor", accountKey: "ak_…", streamKey: "sk_…", operatorKey: "ok_…", ownerKey: "ak_… or ok_…", memberKey: "mk_…", meterKey: "the key of the agents",
-	} {
-		schemes[string(who)] = &huma.SecurityScheme{Type: "http", Scheme: "bearer", Description: description}
-	}
-	api := humago.New(mux, huma.Config{
-		OpenAPI: &huma.OpenAPI{
-			Info:       &huma.Info{Title: "moqmesh control API", Version: build.Read().Version},
-			Components: &huma.Components{SecuritySchemes: schemes, Schemas: huma.NewMapRegistry("#/components/schemas/", huma.DefaultSchemaNamer)},
-		},
-		Formats: formats(), DefaultFormat: "application/json",
-	})
+	api := humago.New(mux, huma.Config{OpenAPI: newDocument(), Formats: formats(), DefaultFormat: "application/json"})
 	s.register(api)
 	// Types that handlers decode themselves have more optional fields than their Go type says.
 	for name, needed := range map[string][]string{"Beat": {"node", "seq", "relay_ok"}, "Live": nil, "UsageReport": {"records"}, "RunningReport": {"records"}, "Record": {"id"}} {
 		api.OpenAPI().Components.Schemas.Map()[name].Required = needed
 	}
 	document := sync.OnceValue(func() []byte { // encoding it would double the time that New takes
-		encoded, err := json.Marshal(api.OpenAPI())
-		if err != nil { // these are our own types
-			panic(err)
-		}
-		return encoded
+		return publishedDocument(api.OpenAPI())
 	})
 	mux.HandleFunc("GET /v1/openapi.json", func(w http.ResponseWriter, _ *http.Request) {
 		w.Header().Set("Content-Type", "application/openapi+json")
@@ -313,7 +304,7 @@ type plain struct{ http.ResponseWriter }
 func (p *plain) WriteHeader(status int) {
 	p.Header().Set("Content-Type", "application/problem+json")
 	p.ResponseWriter.WriteHeader(status)
-	p.ResponseWriter.Write(problem(status, "no such call").body())
+	p.ResponseWriter.Write(problem(status, "no such call").as(codeNoSuchCall).body())
 }
 
 func (p *plain) Write(b []byte) (int, error) { return len(b), nil }

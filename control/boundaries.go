@@ -129,6 +129,7 @@ var errReservedName = problem(http.StatusConflict, "the name of this stream has 
 // errHandover refuses tokens while a relay still lets the publishers and viewers of a deleted stream use its name.
 var errHandover = &Problem{
 	Title: http.StatusText(http.StatusServiceUnavailable), Status: http.StatusServiceUnavailable, retry: 5,
+	Code:   string(codeUnavailable),
 	Detail: "a relay does not know yet that the previous stream of this name was deleted: try again, or use another name",
 }
 

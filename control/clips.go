@@ -67,10 +67,7 @@ func (s recordingAPI) clip(ctx context.Context, in *clipRequest) (*oneClip, erro
 	}
 	address := directory.Clip(archives, r.Broadcast)
 	if address == "" {
-		return nil, problem(http.StatusServiceUnavailable, "the archive of this recording has no public address: the operator has to set its member.id and member.urls")
-	}
-	if err := s.limits.AddClip(ctx, t); err != nil {
-		return nil, err
+		return nil, problem(http.StatusServiceUnavailable, "the archive of this recording has no public address: the operator has to set its member.id and member.urls").as(codeNotConfigured)
 	}
 	query := url.Values{"run": {r.Run}, "jwt": {jwt}}
 	for name, value := range map[string]string{"from": asked.From, "to": asked.To} {
@@ -82,6 +79,12 @@ func (s recordingAPI) clip(ctx context.Context, in *clipRequest) (*oneClip, erro
 	out := apitypes.Clip{URL: address, Download: address + "&download=1", TokenID: t.ID, ExpiresAt: t.Expires.Unix()}
 	if span == (position.Range{}) { // a playlist cannot be held to a range
 		out.HLS = directory.HLS(replay.Prefix(r.Broadcast)+"/"+r.Run, jwt)
+	}
+	if err := promise(ctx, &oneClip{out}); err != nil {
+		return nil, err
+	}
+	if err := s.limits.AddClip(ctx, t); err != nil {
+		return nil, err
 	}
 	return &oneClip{out}, nil
 }
@@ -130,7 +133,7 @@ func (s recordingAPI) signClip(t store.Token, r apitypes.ListedRecording, span p
 		return "", errNotReady
 	}
 	if _, deleted := known.Deleted[t.Scope]; deleted || known.IsSuspended(t.Scope) {
-		return "", problem(http.StatusForbidden, "the account is suspended or deleted")
+		return "", problem(http.StatusForbidden, "the account is suspended or deleted").as(codeSuspended)
 	}
 	path := replay.Path(r.Broadcast, r.Run)
 	if span != (position.Range{}) {

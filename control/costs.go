@@ -19,7 +19,7 @@ import (
 // maxCostRows limits the sums that are read for the costs of regions, and likewise of links.
 const maxCostRows = 500_000
 
-var errNoPrices = problem(http.StatusNotFound, "the fleet file has no prices_per_gb")
+var errNoPrices = problem(http.StatusNotFound, "the fleet file has no prices_per_gb").as(codeNotConfigured)
 
 // costAPI has the handler for the costs of traffic.
 type costAPI struct {

@@ -2,6 +2,7 @@ package control
 
 import (
 	"context"
+	"encoding/json"
 	"net/http"
 	"time"
 
@@ -52,6 +53,16 @@ type seated struct {
 	Body   any
 }
 
+func (s *seated) provisional() bool { return s.Status == http.StatusAccepted }
+
+// UnmarshalJSON reads an answer that was kept for retries, which is always a Descriptor.
+func (s *seated) UnmarshalJSON(doc []byte) error {
+	var kept described
+	err := json.Unmarshal(doc, &kept)
+	s.Status, s.Body = http.StatusOK, kept.Body
+	return err
+}
+
 // viewerTerms are what a viewer's token gets beyond the settings of its stream.
 type viewerTerms struct {
 	lifetime
@@ -78,6 +89,18 @@ func viewerTokenID(known *agentdocs.Snapshot, stream, subject string, terms view
 type signer struct {
 	docs      *agentdocs.Cache
 	enforcers *agentdocs.Enforcers
+}
+
+// beforeSaving fails if no token of a stream can be signed soon. A call with an Idempotency-Key signs its token before it
+// saves that, so it waits here for the stream to open. The caller continues with the returned context.
+func (s signer) beforeSaving(ctx context.Context, v store.Stream) (context.Context, context.CancelFunc, error) {
+	open, err := s.checkOpening(v)
+	if err != nil || attemptOf(ctx) == nil || open && time.Now().After(v.Opens) {
+		return ctx, func() {}, err
+	}
+	err = s.awaitOpening(v)
+	ctx, cancel := moreStoreTime(ctx)
+	return ctx, cancel, err
 }
 
 // sign returns the JWT of t for a stream, once that is open.
@@ -132,7 +155,9 @@ func (s viewerAPI) seat(ctx context.Context, at selection.Viewer, v store.Stream
 	if known.IsSuspended(v.Scope) {
 		return nil, errSuspended
 	}
-	if _, err := s.signer.checkOpening(v); err != nil { // before anything is saved
+	ctx, cancel, err := s.signer.beforeSaving(ctx, v)
+	defer cancel()
+	if err != nil {
 		return nil, err
 	}
 	settle, err := s.limits.ReserveViewer(ctx, v, t.Subject)
@@ -143,9 +168,22 @@ func (s viewerAPI) seat(ctx context.Context, at selection.Viewer, v store.Stream
 		t.Subject = access.NewID("vw_")
 	}
 	if ticket == "" {
-		ticket = access.NewID("tk_")
+		ticket = newTicket(ctx)
 	}
 	t.ID, t.Scope, t.Stream = viewerTokenID(known, v.ID, t.Subject, terms), v.Scope, v.ID
+	var out *seated
+	describe := func(place store.Place) (err error) {
+		t, v := t, v
+		t.Expires, v.Rewind = place.Expires, v.Rewind || terms.rewind
+		out, err = s.describe(at, t, v, true)
+		if err != nil {
+			return err
+		}
+		return promise(ctx, out)
+	}
+	if attemptOf(ctx) != nil {
+		ctx = store.OnSeated(ctx, describe)
+	}
 	place, err := s.limits.Seat(ctx, v, t, ticket)
 	settle(err == nil && place.Seated)
 	if err != nil {
@@ -154,6 +192,16 @@ func (s viewerAPI) seat(ctx context.Context, at selection.Viewer, v store.Stream
 	if !place.Seated {
 		return &seated{Status: http.StatusAccepted, Body: Waiting{true, place.Position, waitingRetry(place.Position).Milliseconds(), ticket}}, nil
 	}
-	t.Expires, v.Rewind = place.Expires, v.Rewind || terms.rewind
-	return s.describe(at, t, v, true)
+	if out == nil {
+		err = describe(place)
+	}
+	return out, err
+}
+
+// newTicket returns a ticket for the waiting room. A retry gets the same, and so keeps the place.
+func newTicket(ctx context.Context) string {
+	if a := attemptOf(ctx); a != nil {
+		return "tk_" + a.receipt.ID[:32]
+	}
+	return access.NewID("tk_")
 }

@@ -6,6 +6,7 @@ import (
 
 	"github.com/moqmesh/moqmesh/control/internal/access"
 	"github.com/moqmesh/moqmesh/control/internal/agentdocs"
+	"github.com/moqmesh/moqmesh/control/internal/idempotency"
 	"github.com/moqmesh/moqmesh/control/internal/ledger"
 	"github.com/moqmesh/moqmesh/control/internal/limits"
 	"github.com/moqmesh/moqmesh/control/internal/onair"
@@ -23,6 +24,7 @@ type handlers struct {
 	gate    gate
 	limits  *limits.Limiter
 	audit   auditTrail
+	retries retries
 	explain func(error) *Problem
 
 	accounts   accountAPI
@@ -59,6 +61,7 @@ func (s *Server) wire(proxies forwarded.Proxies, guard webhook.Guard) {
 	s.limits = limits.New(limits.Config{
 		Limits: s.cfg.Account, Store: s.store, Docs: s.docs, Refused: s.metrics.limited.Inc, Log: s.log, Warn: s.warn,
 	})
+	s.retries = retries{s.store.Receipts(), s.docs, s.limits, new(idempotency.Running), s.warn}
 	s.gate = gate{
 		store: s.store, docs: s.docs, limits: s.limits, operators: &s.operators, meters: &s.meters, proxies: proxies,
 		locator: locator, services: registry, explain: s.explain, log: s.log, limitedCalls: s.metrics.limited,

@@ -55,6 +55,9 @@ func (s joinAPI) invite(ctx context.Context, in *inviteRequest) (*invitation, er
 		Ticket: access.NewTicket(), Region: in.Body.Region, Expires: now().Add(ticketLife), API: s.publicURL,
 		OlderRelays: s.enforcers.State(time.Now()).OldRelays,
 	}
+	if err := promise(ctx, &invitation{v}); err != nil {
+		return nil, err
+	}
 	if err := s.store.InviteWith(ctx, now(), access.Hash(v.Ticket), in.Body, v.Expires); err != nil {
 		return nil, err
 	}
@@ -113,7 +116,7 @@ func (s joinAPI) join(ctx context.Context, in *joinRequest) (*membership, error)
 	})
 	switch {
 	case conflict != nil:
-		return nil, problem(http.StatusConflict, conflict.Error())
+		return nil, problem(http.StatusConflict, conflict.Error()).as(codeExists)
 	case errors.Is(err, store.ErrTicket):
 		return nil, problem(http.StatusUnauthorized, store.ErrTicket.Error())
 	case err != nil:

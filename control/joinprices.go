@@ -13,7 +13,7 @@ import (
 )
 
 var errNoCurrency = problem(http.StatusConflict, `the fleet file has no prices_per_gb. Add at least "prices_per_gb": {"currency": "USD"} to it; `+
-	`with moqmesh up, add currency = "USD" under [fleet.prices_per_gb] in up.toml and restart`)
+	`with moqmesh up, add currency = "USD" under [fleet.prices_per_gb] in up.toml and restart`).as(codeNotConfigured)
 
 // pricedFile returns the fleet file without members, or why the fleet has no prices.
 func (s joinAPI) pricedFile() (*fleet.File, error) {

@@ -15,6 +15,7 @@ import (
 
 	"github.com/moqmesh/moqmesh/control/internal/access"
 	"github.com/moqmesh/moqmesh/control/internal/agentdocs"
+	"github.com/moqmesh/moqmesh/control/internal/idempotency"
 	"github.com/moqmesh/moqmesh/control/internal/limits"
 	"github.com/moqmesh/moqmesh/control/internal/store"
 )
@@ -23,6 +24,7 @@ import (
 type Problem struct {
 	Title  string   `json:"title" doc:"the status in words"`
 	Status int      `json:"status" doc:"the HTTP status"`
+	Code   string   `json:"code" required:"false" doc:"what kind of problem it is, such as exists or limit; the manual lists all. Releases up to 0.4.0 send none"`
 	Detail string   `json:"detail,omitempty" doc:"what is wrong with this request"`
 	Errors []string `json:"errors,omitempty" doc:"all errors, with their places"`
 	retry  int      // Retry-After in seconds; 0 = retrying does not help
@@ -54,7 +56,7 @@ func (p *Problem) body() []byte {
 }
 
 func problem(status int, detail string) *Problem {
-	return &Problem{Title: http.StatusText(status), Status: status, Detail: detail}
+	return &Problem{Title: http.StatusText(status), Status: status, Code: string(codeOf(status)), Detail: detail}
 }
 
 // Errors that do not come from the store.
@@ -102,34 +104,42 @@ func (s explainer) explain(err error) *Problem {
 	switch {
 	case errors.As(err, &p):
 	case errors.As(err, new(limits.FullError)):
-		p = problem(http.StatusConflict, err.Error())
+		p = problem(http.StatusConflict, err.Error()).as(codeLimit)
 	case errors.As(err, &full) && (full.What == store.StreamsLimit || full.What == store.TranscodedLimit):
-		p = problem(http.StatusConflict, full.Error())
+		p = problem(http.StatusConflict, full.Error()).as(codeLimit)
 	case errors.As(err, &full):
-		p = problem(http.StatusServiceUnavailable, full.Error())
+		p = problem(http.StatusServiceUnavailable, full.Error()).as(codeLimit)
 		p.retry = 10
 	case errors.Is(err, errSuspended): // a 4xx would make players give up, and they would not be back when the account is
-		p = problem(http.StatusServiceUnavailable, errSuspended.Error())
+		p = problem(http.StatusServiceUnavailable, errSuspended.Error()).as(codeSuspended)
 		p.retry = 30
 	case errors.Is(err, access.ErrDenied):
 		p = problem(http.StatusUnauthorized, "the credential for this call is missing or wrong")
 	case errors.Is(err, errTooMany), errors.Is(err, errWrongKeys), errors.Is(err, limits.ErrCalls):
 		p = problem(http.StatusTooManyRequests, err.Error())
 		p.retry = 1
+	case errors.Is(err, limits.ErrReceipts):
+		p = problem(http.StatusTooManyRequests, err.Error()).as(codeTooManyKeys)
+		p.retry = 60
+	case errors.Is(err, idempotency.ErrReused): // this status and the next are from the draft's "Error Handling"
+		p = problem(http.StatusUnprocessableEntity, err.Error()).as(codeKeyReused)
+	case errors.Is(err, idempotency.ErrInProgress), errors.Is(err, store.ErrRepeated):
+		p = problem(http.StatusConflict, idempotency.ErrInProgress.Error()).as(codeKeyInUse)
+		p.retry = 1
 	case errors.Is(err, store.ErrNotFound):
 		p = problem(http.StatusNotFound, "there is no such thing here")
 	case errors.Is(err, errNoFleet):
-		p = problem(http.StatusNotFound, err.Error())
+		p = problem(http.StatusNotFound, err.Error()).as(codeNotConfigured)
 	case errors.Is(err, store.ErrExists):
-		p = problem(http.StatusConflict, "it exists already")
+		p = problem(http.StatusConflict, "it exists already").as(codeExists)
 	case errors.Is(err, store.ErrLost): // not 410: that would tell the player that it was sent away and must not come back by itself
-		p = problem(http.StatusUnauthorized, "the API no longer knows this seat, as after its store was restored from a backup: take another one")
+		p = problem(http.StatusUnauthorized, "the API no longer knows this seat, as after its store was restored from a backup: take another one").as(codeSeatUnknown)
 	case errors.Is(err, store.ErrEnded):
-		p = problem(http.StatusGone, "the seat has ended")
+		p = problem(http.StatusGone, "the seat has ended").as(codeSeatEnded)
 	case errors.Is(err, store.ErrTooMany):
-		p = problem(http.StatusConflict, store.ErrTooMany.Error())
+		p = problem(http.StatusConflict, store.ErrTooMany.Error()).as(codeLimit)
 	case errors.Is(err, store.ErrCrowded):
-		p = problem(http.StatusServiceUnavailable, store.ErrCrowded.Error())
+		p = problem(http.StatusServiceUnavailable, store.ErrCrowded.Error()).as(codeCrowded)
 		p.retry = 10
 	case errors.Is(err, context.Canceled): // the client is gone
 		p = problem(http.StatusServiceUnavailable, "the request was given up")

@@ -69,7 +69,10 @@ func (s *serviceAPI) report(_ context.Context, in *serviceReport) (*serviceOrder
 	}
 	if err := s.registry.Report(now, in.ID, in.Body); err != nil {
 		s.warn(now, "services", err.Error(), "service refused", "node", in.ID, "reason", err.Error())
-		return nil, problem(http.StatusConflict, err.Error())
+		if errors.Is(err, services.ErrFull) {
+			return nil, problem(http.StatusConflict, err.Error()).as(codeLimit)
+		}
+		return nil, problem(http.StatusConflict, err.Error()).as(codeExists)
 	}
 	orders := apitypes.ServiceOrders{Warning: services.RegionWarning(s.tracker.Fleet(), in.Body.Region)}
 	switch in.Body.Kind {

@@ -42,6 +42,9 @@ func (s streamAPI) addStreamKey(ctx context.Context, in *newStreamKey) (*madeStr
 	out.Body.Key = access.NewStreamKey()
 	out.Body.Ingest = s.addresses.directoryNear(v.Region).Ingest(out.Body.Key)
 	about(ctx, "streams", v.ID, "keys", out.Body.ID)
+	if err := promise(ctx, out); err != nil {
+		return nil, err
+	}
 	err = s.limits.AddStreamKey(ctx, v.Scope, store.StreamKey{
 		ID: out.Body.ID, Stream: v.ID, Name: out.Body.Name,
 		SecretHash: access.Hash(out.Body.Key), Created: out.Body.Created,

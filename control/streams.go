@@ -142,6 +142,9 @@ func (s streamAPI) addStream(ctx context.Context, in *newStream) (*oneStream, er
 		out.Ingest = s.addresses.directoryNear(v.Region).Ingest(out.Key)
 		keys = append(keys, store.StreamKey{ID: out.KeyID, Stream: v.ID, SecretHash: access.Hash(out.Key), Created: v.Created})
 	}
+	if err := promise(ctx, &oneStream{out}); err != nil {
+		return nil, err
+	}
 	if err := s.limits.AddStream(ctx, v, keys...); err != nil {
 		return nil, err
 	}

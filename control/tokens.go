@@ -60,7 +60,7 @@ func (s tokenAPI) publisherToken(ctx context.Context, in *publisherRequest) (*pu
 	if in.Body.Encoder != "" {
 		t.Subject = encoderMark + in.Body.Encoder
 	}
-	return s.publish(v, t, func(t store.Token) (store.Token, error) {
+	return s.publish(ctx, v, t, func(ctx context.Context, t store.Token) (store.Token, error) {
 		return t, s.limits.AddPublisher(ctx, v.Scope, func() error { return s.store.AddToken(ctx, t) })
 	})
 }
@@ -77,7 +77,7 @@ func (s tokenAPI) ingestToken(ctx context.Context, _ *nothing) (*publisherAnswer
 	}
 	t := newPublisher(v, newLifetime(publisherLife, time.Time{}))
 	t.Subject = key.ID
-	return s.publish(v, t, func(t store.Token) (store.Token, error) {
+	return s.publish(ctx, v, t, func(ctx context.Context, t store.Token) (store.Token, error) {
 		err := s.limits.AddPublisher(ctx, v.Scope, func() (err error) {
 			t, err = s.store.AddKeyToken(store.WithAccount(ctx, v.Scope), t)
 			return err
@@ -99,22 +99,42 @@ func newPublisher(v store.Stream, life lifetime) store.Token {
 	return store.Token{ID: id, Scope: v.Scope, Stream: v.ID, Publisher: true, Issued: life.issued, Expires: life.expires}
 }
 
-// publish saves a publisher's token and returns what its holder needs. save may return another token instead.
-func (s tokenAPI) publish(v store.Stream, t store.Token, save func(store.Token) (store.Token, error)) (*publisherAnswer, error) {
+// publish saves a publisher's token and returns what its holder needs. In calls that take no
+// Idempotency-Key, save may return another token instead.
+func (s tokenAPI) publish(
+	ctx context.Context, v store.Stream, t store.Token, save func(context.Context, store.Token) (store.Token, error),
+) (*publisherAnswer, error) {
 	known := s.docs.Snapshot()
 	if known == nil {
 		return nil, errNotReady
 	}
 	if known.IsSuspended(v.Scope) {
-		return nil, problem(http.StatusForbidden, errSuspended.Error())
+		return nil, problem(http.StatusForbidden, errSuspended.Error()).as(codeSuspended)
 	}
-	if _, err := s.signer.checkOpening(v); err != nil { // before anything is saved
-		return nil, err
-	}
-	t, err := save(t)
+	ctx, cancel, err := s.signer.beforeSaving(ctx, v)
+	defer cancel()
 	if err != nil {
 		return nil, err
 	}
+	if attemptOf(ctx) == nil {
+		t, err = save(ctx, t)
+		if err != nil {
+			return nil, err
+		}
+		return s.describe(v, t)
+	}
+	out, err := s.describe(v, t)
+	if err == nil {
+		err = promise(ctx, out)
+	}
+	if err == nil {
+		_, err = save(ctx, t)
+	}
+	return out, err
+}
+
+// describe returns a publisher's token with the origins to use it at.
+func (s tokenAPI) describe(v store.Stream, t store.Token) (*publisherAnswer, error) {
 	signed, err := s.signer.sign(t, v)
 	if err != nil {
 		return nil, err

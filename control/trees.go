@@ -10,7 +10,7 @@ import (
 	"github.com/moqmesh/moqmesh/internal/controlapi/apitypes"
 )
 
-var errNoTrees = problem(http.StatusNotFound, "the fleet file has no cheapest_trees")
+var errNoTrees = problem(http.StatusNotFound, "the fleet file has no cheapest_trees").as(codeNotConfigured)
 
 type treeQuery struct {
 	Stream string `query:"stream" required:"true" maxLength:"200" doc:"id of the stream"`

@@ -86,12 +86,17 @@ func (s webhookAPI) addWebhook(ctx context.Context, in *webhookRequest) (*madeWe
 	h := webhook.Hook{ID: access.NewID("wh_"), Scope: scope, Name: in.Body.Name, URL: u.String(), Secret: make([]byte, 32), Created: now()}
 	_, _ = rand.Read(h.Secret) // it never fails
 	about(ctx, "accounts", scope, "webhooks", h.ID)
+	secret := "whsec_" + base64.StdEncoding.EncodeToString(h.Secret)
+	out := &madeWebhook{apitypes.NewWebhook{AccountWebhook: showWebhook(h), Secret: secret}}
+	if err := promise(ctx, out); err != nil {
+		return nil, err
+	}
 	if err := s.store.Webhooks().Add(ctx, h); errors.Is(err, store.ErrTooMany) {
-		return nil, problem(http.StatusConflict, fmt.Sprintf("an account can have %d webhooks", webhook.MaxPerAccount))
+		return nil, problem(http.StatusConflict, fmt.Sprintf("an account can have %d webhooks", webhook.MaxPerAccount)).as(codeLimit)
 	} else if err != nil {
 		return nil, err
 	}
-	return &madeWebhook{apitypes.NewWebhook{AccountWebhook: showWebhook(h), Secret: "whsec_" + base64.StdEncoding.EncodeToString(h.Secret)}}, nil
+	return out, nil
 }
 
 type webhookFilter struct {
@@ -140,5 +145,8 @@ func (s webhookAPI) testWebhook(ctx context.Context, in *webhookPath) (*struct{}
 		return nil, err
 	}
 	event := webhook.NewEvent(apitypes.Event{Type: apitypes.WebhookTest, At: now(), Scope: h.Scope})
+	if err := promise[struct{}](ctx, nil); err != nil {
+		return nil, err
+	}
 	return nil, s.store.Webhooks().Send(ctx, h.ID, event)
 }

@@ -56,7 +56,8 @@ func (v *Control) problems() config.Problems {
 	for _, limit := range []struct {
 		key string
 		n   int
-	}{{"name_bytes", v.Account.NameBytes}, {"stream_keys", v.Account.StreamKeys}, {"tokens", v.Account.Tokens}, {"closed_tokens", v.Account.ClosedTokens}, {"waiting", v.Account.Waiting}} {
+	}{{"name_bytes", v.Account.NameBytes}, {"stream_keys", v.Account.StreamKeys}, {"tokens", v.Account.Tokens}, {"closed_tokens", v.Account.ClosedTokens}, {"waiting", v.Account.Waiting},
+		{"idempotency_keys", v.Account.IdempotencyKeys}} {
 		c.AddIf(limit.n < 0, "account."+limit.key, "found %v, want 0 or more", limit.n)
 	}
 	c.within("token_ttl", v.TokenTTL, time.Minute, 24*time.Hour)

@@ -70,6 +70,8 @@ type AccountLimits struct {
 	ClosedTokens int     `key:"closed_tokens" help:"closed tokens of an account that relays refuse at the door; agents end the sessions of the others; 0 = as many as fit"`
 	Waiting      int     `key:"waiting" help:"viewers in all waiting rooms of an account; 0 = no limit"`
 	Transcoding  bool    `key:"transcoding" help:"new accounts may transcode; false = their max_transcoded_streams starts at 0"`
+
+	IdempotencyKeys int `key:"idempotency_keys" help:"idempotency keys of an account or an operator that have not expired, and as many of its calls for tokens; 0 = no limit"`
 }
 
 // AlertFormat is the form of an alert.
@@ -85,7 +87,8 @@ func Default() Control {
 		KeyRotation: 30 * 24 * time.Hour, UsageKeep: 90 * 24 * time.Hour, UsageHoursKeep: 45 * 24 * time.Hour, TokenTTL: 10 * time.Minute,
 		Account: AccountLimits{
 			Calls: 50, TokenCalls: 2000, Streams: 10_000, NameBytes: 1 << 20, StreamKeys: 20_000, Tokens: 200_000, ClosedTokens: 20_000, Waiting: 50_000,
-			Transcoding: true,
+			IdempotencyKeys: 200_000,
+			Transcoding:     true,
 		},
 		HLSWithSeats: true, CallsPerAddress: 20, WrongKeysPerAddress: 5, StatusName: "moqmesh", AlertFormat: "json",
 		ACME: certs.DefaultAuthority, Log: logging.Default, ShutdownPatience: 10 * time.Second,

@@ -28,7 +28,7 @@ type holding struct {
 var words = map[store.Holding]string{
 	store.HeldStreams: store.StreamsLimit, store.HeldNameBytes: "bytes in the names of its streams", store.HeldStreamKeys: "stream keys",
 	store.HeldTokens: "tokens that have not expired", store.HeldPublisherTokens: "tokens that have not expired",
-	store.HeldWaiting: "waiting viewers",
+	store.HeldWaiting: "waiting viewers", store.HeldReceipts: "idempotency keys", store.HeldFrequentReceipts: "idempotency keys",
 }
 
 // reserve holds room for n more of something until settle is called, which is told whether they were added. If that
@@ -126,6 +126,27 @@ func (l *Limiter) AddPublisher(ctx context.Context, scope string, add func() err
 // AddClip saves the token of a clip if the account has room for it among those of its viewers.
 func (l *Limiter) AddClip(ctx context.Context, t store.Token) error {
 	return l.within(ctx, t.Scope, store.HeldTokens, 1, l.cfg.Limits.Tokens, func() error { return l.cfg.Store.AddClipToken(ctx, t) })
+}
+
+// ErrReceipts refuses a new idempotency key until earlier ones have expired.
+var ErrReceipts = errors.New("too many idempotency keys of this caller have not expired yet")
+
+// AddReceipt calls add, which may save r, if its owner has room for it.
+func (l *Limiter) AddReceipt(ctx context.Context, r *store.Receipt, add func() error) error {
+	what := store.HeldReceipts
+	if r.Frequent {
+		what = store.HeldFrequentReceipts
+	}
+	settle, err := l.reserve(ctx, r.Owner, what, 1, l.cfg.Limits.IdempotencyKeys)
+	if errors.As(err, new(*store.LimitError)) {
+		l.cfg.Refused()
+		return ErrReceipts
+	}
+	if err != nil {
+		return err
+	}
+	defer func() { settle(r.Saved) }()
+	return add()
 }
 
 // Seat gives a viewer a seat or a place in the waiting room, if the stream's account has room for it.

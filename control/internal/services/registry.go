@@ -41,13 +41,16 @@ func NewRegistry() *Registry {
 	return &Registry{entries: make(map[string]*entry), news: make(map[string]Record)}
 }
 
+// ErrFull refuses one service too many.
+var ErrFull = fmt.Errorf("the fleet has %d services already: forget those that are gone", MaxServices)
+
 // Report takes the report of a service. It fails if there is no room, or if another kind of service is using the id.
 func (r *Registry) Report(now time.Time, id string, report apitypes.ServiceReport) error {
 	r.mu.Lock()
 	defer r.mu.Unlock()
 	switch e := r.entries[id]; {
 	case e == nil && len(r.entries) >= MaxServices:
-		return fmt.Errorf("the fleet has %d services already: forget those that are gone", MaxServices)
+		return ErrFull
 	case e == nil:
 		r.entries[id] = new(entry)
 	case e.Kind != report.Kind && !e.silent(now):

@@ -16,6 +16,8 @@ const (
 	HeldTokens          // valid ones of viewers, and all closed ones that have not expired
 	HeldPublisherTokens // the same with those of publishers
 	HeldWaiting         // places in waiting rooms
+	HeldReceipts        // that have not expired, except those of frequent calls
+	HeldFrequentReceipts
 )
 
 // Held counts a holding of an account. The time that it takes grows with the result.
@@ -38,6 +40,9 @@ func (s accountTables) Held(ctx context.Context, now time.Time, scope string, wh
 		args = append(args, toMs(now), flag(what == HeldPublisherTokens))
 	case HeldWaiting:
 		query = of("waiting") + ` + ` + of("dozing")
+	case HeldReceipts, HeldFrequentReceipts:
+		query = `COUNT(*) FROM receipts WHERE owner = $1 AND frequent = $2 AND expires_ms > $3`
+		args = append(args, flag(what == HeldFrequentReceipts), toMs(now))
 	}
 	err = s.read.QueryRowContext(ctx, `SELECT `+query, args...).Scan(&n)
 	return n, explain("count what an account holds", err)

@@ -63,6 +63,7 @@ func (s *Store) SeatWithin(ctx context.Context, t Token, ticket string, free Vac
 	}
 	err = s.changeUnsynced(ctx, "take seat", func(tx *sql.Tx) error {
 		p = Place{}
+		dropAnswer(ctx)
 		v, err := stream(ctx, tx, t.Stream)
 		if err != nil {
 			return err
@@ -77,6 +78,9 @@ func (s *Store) SeatWithin(ctx context.Context, t Token, ticket string, free Vac
 		}
 		p.Seated = true
 		p.Expires, err = takeSeat(ctx, tx, t, v)
+		if err == nil {
+			err = tellSeated(ctx, p)
+		}
 		if err != nil || !t.Anonymous {
 			return err
 		}

@@ -84,8 +84,12 @@ type beginner interface {
 func transact(ctx context.Context, at beginner, what string, do func(tx *sql.Tx) error) error {
 	tx, err := at.BeginTx(ctx, nil)
 	if err == nil {
-		saved := func() {}
-		if err = do(tx); err == nil {
+		var received, saved func()
+		err = do(tx)
+		if err == nil {
+			received, err = addReceipt(ctx, tx)
+		}
+		if err == nil {
 			saved, err = record(ctx, tx)
 		}
 		if err == nil {
@@ -94,6 +98,7 @@ func transact(ctx context.Context, at beginner, what string, do func(tx *sql.Tx)
 			tx.Rollback()
 		}
 		if err == nil {
+			received()
 			saved()
 		}
 	}

@@ -108,6 +108,7 @@ func testBackup(t *testing.T, from, to *Store) {
 	_, err = from.AddSigningKey(t.Context(), SigningKey{ID: "k", JWK: `{"d":"x"}`, Created: noon}, time.Hour, time.Hour)
 	must(t, err)
 	must(t, from.AddAlert(t.Context(), "1", noon, json.RawMessage(`{"a":"ü"}`)))
+	must(t, from.Receipts().Save(t.Context(), receipt("sealed", noon)))
 
 	var copied bytes.Buffer
 	must(t, from.Backup(t.Context(), noon, &copied))
@@ -130,6 +131,9 @@ func testBackup(t *testing.T, from, to *Store) {
 	got.Revisions, want.Restored = want.Revisions, noon
 	if diff := cmp.Diff(want, got); diff != "" {
 		t.Errorf("restored (-want +got):\n%s", diff)
+	}
+	if got, err := to.Receipts().Answer(t.Context(), noon, "r"); got != "sealed" {
+		t.Errorf("the receipt is restored as %q, %v", got, err)
 	}
 	if got := ask(t, to, viewer("c1", "c", noon), "c"); got != "1" {
 		t.Errorf("the seat of b is not restored: c is %s", got)

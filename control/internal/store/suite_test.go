@@ -34,6 +34,7 @@ var suite = map[string]func(t *testing.T, s *Store){
 	"cordons":                 testCordons,
 	"members":                 testMembers,
 	"region prices":           testRegionPrices,
+	"receipts":                testReceipts,
 	"seats":                   testSeats,
 	"waiting room":            testWaitingRoom,
 	"hidden pages":            testHiddenPages,

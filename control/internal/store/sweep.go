@@ -160,7 +160,7 @@ func presence(ctx context.Context, tx *sql.Tx, t Token, live func(id string) boo
 	return fromMs(last), slices.ContainsFunc(ids, live), err
 }
 
-// Prune deletes expired tokens and closed ids, the records of sessions that ended before a time, and
+// Prune deletes expired tokens, closed ids and receipts, the records of sessions that ended before a time, and
 // the end of the audit trail.
 func (s *Store) Prune(ctx context.Context, now, usage time.Time) error {
 	err := s.change(ctx, "prune store", func(tx *sql.Tx) error {
@@ -174,6 +174,9 @@ func (s *Store) Prune(ctx context.Context, now, usage time.Time) error {
 			return err
 		}
 		if err := forgetChanges(ctx, tx, now); err != nil {
+			return err
+		}
+		if _, err := tx.ExecContext(ctx, `DELETE FROM receipts WHERE expires_ms <= $1`, toMs(now)); err != nil {
 			return err
 		}
 		if _, err := tx.ExecContext(ctx, `DELETE FROM tokens WHERE expires_ms <= $1`, toMs(now)); err != nil {
