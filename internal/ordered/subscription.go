@@ -1,0 +1,101 @@
+package ordered
+
+import (
+	"time"
+
+	"github.com/moqmesh/moqmesh/moq"
+)
+
+// subscription supplies a reader from a subscription of its own.
+type subscription struct {
+	sub     *moq.Subscription
+	wanted  moq.SubscribeOptions
+	owed    bool       // the caller has named the first group
+	skipped moq.Amount // as of the last call of take
+}
+
+// Subscribe returns a reader of a new subscription. The caller closes it.
+func Subscribe(b *moq.Broadcast, key moq.TrackKey, wanted moq.SubscribeOptions, opts Options) (*Reader, error) {
+	r := newReader(opts)
+	sub, err := b.Subscribe(key, wanted, r.wake)
+	if err != nil {
+		return nil, err
+	}
+	// A relayed reader names a start only to limit what is sent, and knows itself what it lacks.
+	s := &subscription{sub: sub, wanted: wanted, owed: wanted.Start.Kind == moq.StartAt && !wanted.Relayed}
+	if s.owed {
+		r.queue.SkipFrames(wanted.Start.Group, int(min(wanted.Start.Frame, moq.MaxFrames)))
+		r.queue.Expect(time.Now(), max(wanted.Start.Group, opts.Floor))
+	}
+	r.track, r.supply = sub.Track(), s
+	return r, nil
+}
+
+func (s *subscription) close() { s.sub.Close() }
+
+func (s *subscription) stale(src *source) bool {
+	return src.datagram == nil && s.sub.Stale(&src.cursor)
+}
+
+func (s *subscription) take(now time.Time, r *Reader) (over bool, err error) {
+	s.takeGroups(now, r)
+	s.noteSkipped(r)
+	if !r.opts.Prompt && (r.opts.Unordered || !r.queue.Begun()) {
+		s.noteStart(now, r)
+	}
+	end, _, complete, err := s.sub.End()
+	if complete {
+		s.takeGroups(now, r) // datagrams may have come meanwhile
+		if s.wanted.End.Set && s.wanted.End.V < end {
+			end = s.wanted.End.V + 1
+		}
+		r.queue.End(now, end)
+	}
+	return complete, err
+}
+
+func (s *subscription) takeGroups(now time.Time, r *Reader) {
+	for g, ok := s.sub.Next(); ok; g, ok = s.sub.Next() {
+		r.arrive(now, g.Sequence(), newSource(g))
+	}
+	for r.opts.Datagrams {
+		d, ok := s.sub.NextDatagram()
+		if !ok {
+			return
+		}
+		r.arrive(now, d.Sequence, &source{datagram: &moq.Frame{Timestamp: d.Timestamp, Payload: d.Payload}})
+	}
+}
+
+// noteSkipped tells the queue of groups that have expired, or left the cache, before the reader came to them.
+func (s *subscription) noteSkipped(r *Reader) {
+	before := s.skipped
+	s.skipped = s.sub.Skipped()
+	if groups := s.skipped.Groups - before.Groups; groups > 0 && r.queue.Begun() && !r.opts.Repeats {
+		r.queue.Skipped(groups, s.skipped.Frames > before.Frames)
+	}
+}
+
+// noteStart tells the queue which groups may still come below the lowest that has arrived.
+func (s *subscription) noteStart(now time.Time, r *Reader) {
+	if r.queue.Len() == 0 {
+		return
+	}
+	deadline, grace := r.opts.Deadline, r.opts.Grace
+	switch first, stated, ok := s.sub.First(); {
+	case s.owed && ok && s.wanted.Start.Group < first: // a relay may have to fetch it
+		r.queue.AwaitFirst(grace, 0)
+	case s.owed:
+		r.queue.AwaitFirst(deadline, 0)
+	case ok && stated:
+		if first > 0 && !r.opts.Unordered {
+			r.queue.Forget(0, first-1) // the start that was stated before has expired
+		}
+		r.queue.Expect(now, max(first, r.opts.Floor))
+		r.queue.AwaitFirst(deadline, 0)
+	case ok: // the first group that comes may well be the first of all
+		r.queue.AwaitFirst(grace, grace)
+	default:
+		r.queue.AwaitFirst(deadline, deadline)
+	}
+}
