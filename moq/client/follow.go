@@ -134,8 +134,7 @@ func (f *Follower) read(ctx context.Context, track string, opts moq.SubscribeOpt
 	if resuming {
 		giveUp.Reset(resumeWait - p.stuck)
 	}
-	var reached framePosition
-	err := read(ctx, b, key, opts, f.Unordered, func(frame Frame) error {
+	err := read(ctx, b, key, opts, ReadOptions{Unordered: f.Unordered}, func(frame Frame) error {
 		v := p.judge(frame)
 		unproven := resuming && f.publisher == 0 && !f.Unordered && v != repeated
 		if resuming = false; unproven || v == foreign && !p.lost {
@@ -147,8 +146,7 @@ func (f *Follower) read(ctx context.Context, track string, opts moq.SubscribeOpt
 		if v != repeated {
 			f.progress()
 		}
-		resent := !reached.advance(frame)
-		if (v != repeated || f.Repeats && !resent) && !yield(frame) {
+		if (v != repeated || f.Repeats) && !yield(frame) {
 			return errEnough
 		}
 		return nil

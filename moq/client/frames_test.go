@@ -170,7 +170,7 @@ func TestReadNeverGoesBack(t *testing.T) {
 					}
 				}()
 				got, opts := "", moq.SubscribeOptions{MaxAge: time.Minute}
-				err := read(t.Context(), b, moq.TrackKey{Name: "data"}, opts, tt.unordered, func(f Frame) error {
+				err := read(t.Context(), b, moq.TrackKey{Name: "data"}, opts, ReadOptions{Unordered: tt.unordered}, func(f Frame) error {
 					got += string(f.Payload)
 					return nil
 				})

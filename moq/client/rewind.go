@@ -13,7 +13,8 @@ const maxRefetches = 3
 
 // readReplay is read for a replay, from a given group on. It fetches the groups, so it goes as fast as the reader and the link
 // allow, and a slow reader loses nothing.
-func readReplay(ctx context.Context, b *moq.Broadcast, key moq.TrackKey, opts moq.SubscribeOptions, frame func(Frame) error) error {
+func readReplay(ctx context.Context, b *moq.Broadcast, key moq.TrackKey, opts moq.SubscribeOptions, how ReadOptions,
+	frame func(Frame) error) error {
 	feed, err := rewind.Follow(b, key, opts)
 	if err != nil {
 		return err
@@ -33,11 +34,20 @@ func readReplay(ctx context.Context, b *moq.Broadcast, key moq.TrackKey, opts mo
 		if opts.End.Set {
 			last = min(last, opts.End.V)
 		}
+		due := cursor.Position()
 		f, err := cursor.Next(ctx, last)
-		if f != nil {
-			err = readFetched(ctx, feed.Track(), f, Frame{Timescale: info.Timescale, Group: f.Sequence()}, opts, frame)
-		}
 		if err != nil {
+			return err
+		}
+		if f == nil {
+			how.report(Gap{First: due, Last: last, Reason: GapMissing})
+			continue
+		}
+		if f.Sequence() > due {
+			how.report(Gap{First: due, Last: f.Sequence() - 1, Reason: GapMissing})
+		}
+		next := Frame{Timescale: info.Timescale, Group: f.Sequence()}
+		if err := readFetched(ctx, feed.Track(), f, next, opts, how, frame); err != nil {
 			return err
 		}
 	}
@@ -45,7 +55,8 @@ func readReplay(ctx context.Context, b *moq.Broadcast, key moq.TrackKey, opts mo
 }
 
 // readFetched hands on the frames of a group, and closes it. next is the frame that is due.
-func readFetched(ctx context.Context, t *moq.Track, f *moq.Fetched, next Frame, opts moq.SubscribeOptions, frame func(Frame) error) error {
+func readFetched(ctx context.Context, t *moq.Track, f *moq.Fetched, next Frame, opts moq.SubscribeOptions,
+	how ReadOptions, frame func(Frame) error) error {
 	if next.Group == opts.Start.Group {
 		next.Index = int(min(opts.Start.Frame, moq.MaxFrames))
 	}
@@ -67,7 +78,9 @@ func readFetched(ctx context.Context, t *moq.Track, f *moq.Fetched, next Frame, 
 			return err
 		}
 		if f, err = rewind.Open(ctx, t, next.Group, 0, opts.Priority); errors.Is(err, moq.ErrNotFound) {
-			return nil // the recording has lost it meanwhile
+			// The recording has lost it meanwhile.
+			how.report(Gap{First: next.Group, Last: next.Group, Frame: next.Index, Reason: GapReset})
+			return nil
 		} else if err != nil {
 			return err
 		}

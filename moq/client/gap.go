@@ -1,0 +1,31 @@
+package client
+
+import "github.com/moqmesh/moqmesh/internal/ordered"
+
+// Gap is groups of a track that a reader does not get, or the rest of one.
+type Gap struct {
+	First, Last uint64 // numbers of groups, both included
+	Frame       int    // the first frame that First lacks; those before it were yielded
+	Reason      GapReason
+}
+
+// GapReason is why there is a gap. Later versions may add reasons.
+type GapReason string
+
+const (
+	// GapMissing groups have not arrived by the deadline, and could not be fetched.
+	GapMissing GapReason = "missing"
+	// GapReset means that the group broke off, and was not sent again.
+	GapReset GapReason = "reset"
+	// GapExpired groups are older than the maximum age, or were evicted from the cache.
+	GapExpired GapReason = "expired"
+	// GapOverflow means that more than [ReadOptions.MaxBytes] was waiting for the groups.
+	GapOverflow GapReason = "overflow"
+	// GapUnused numbers are no loss, as far as the reader can tell: the publisher does not count up by one. The reader
+	// concludes that after three gaps in a row, and then no longer waits.
+	GapUnused GapReason = "unused"
+)
+
+func gapOf(g ordered.Gap) Gap {
+	return Gap{First: g.First, Last: g.Last, Frame: g.Frame, Reason: GapReason(g.Reason.String())}
+}
