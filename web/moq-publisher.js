@@ -8,6 +8,7 @@
 import { API } from "./api.js";
 import { Broadcast } from "./broadcast.js";
 import { adoptProperties, BaseElement, define, reflect } from "./element.js";
+import { DataTracks } from "./publish/datatracks.js";
 import { Panel } from "./publish/panel.js";
 import { missing, open, release } from "./publish/source.js";
 import { Studio } from "./publish/studio.js";
@@ -26,6 +27,7 @@ export class MoqPublisher extends BaseElement {
   #over = new AbortController();
   #previewed = /** @type {Promise<MediaStream | null> | null} */ (null);
   #tokens = new Tokens();
+  #data = new DataTracks();
   #kind = "";
   #busy = false;
   #list = async () => this.#panel.offer(await navigator.mediaDevices.enumerateDevices());
@@ -80,6 +82,22 @@ export class MoqPublisher extends BaseElement {
     return { pictures: 0, dropped: 0, sound: false, ...this.#studio?.stats, transport: this.#kind };
   }
 
+  /** The timestamp that a frame captured now gets, in seconds; null = no video is being published. */
+  get mediaTime() {
+    const time = this.#studio?.mediaTime ?? null;
+    return time === null ? null : time / 1000;
+  }
+
+  /** Adds a timeline of events to this broadcast and to later ones. */
+  timedEvents() {
+    return this.#data.events();
+  }
+
+  /** Adds a track of messages to this broadcast and to later ones. @param {string} name */
+  dataTrack(name) {
+    return this.#data.messages(name);
+  }
+
   /** Whether viewers hear silence. */
   get muted() {
     return this.hasAttribute("muted");
@@ -132,6 +150,8 @@ export class MoqPublisher extends BaseElement {
       broadcast = new Broadcast("");
       this.#studio = new Studio(stream, this.#panel.video, broadcast, failed);
       this.#studio.muted = this.muted;
+      this.#studio.ticked = () => this.#data.advance();
+      this.#data.carrier = this.#studio;
       this.#panel.say("Connecting…");
       const quit = new AbortController(); // after the viewers have been told
       const ended = new Promise((end) => { over.signal.addEventListener("abort", end); });
@@ -149,7 +169,7 @@ export class MoqPublisher extends BaseElement {
     }
     release(stream);
     this.#studio?.close();
-    this.#studio = null;
+    this.#studio = this.#data.carrier = null;
     this.#kind = "";
     this.#busy = false;
     this.#idle(said);

@@ -32,6 +32,7 @@ export class Packager {
   #msf;
   #tracks = /** @type {Record<string, Outgoing>} */ ({}); // by kind
   #retired = /** @type {Outgoing[]} */ ([]); // replaced by others that have not begun
+  #data = /** @type {import("../media/records.js").ListedTrack[]} */ ([]);
   #names = { video: 0, audio: 0 };
   #group = 0; // the newest
   #pictures = false; // have begun
@@ -41,7 +42,7 @@ export class Packager {
   constructor(broadcast, wall) {
     this.#broadcast = broadcast;
     this.#wall = wall;
-    const info = { priority: 100, timescale: 1e6 };
+    const info = { priority: 100, timescale: 1e6, maxBytes: 0 };
     this.#hang = broadcast.track("catalog.json", info);
     this.#msf = broadcast.track("catalog", info);
   }
@@ -55,7 +56,7 @@ export class Packager {
       if (before?.init === base64) continue;
       if (before) this.#retired.push(before);
       const count = ++this.#names[kind], name = count > 1 ? kind + count : kind;
-      const track = this.#broadcast.track(name, { timescale, priority: kind === "audio" ? 80 : 60 });
+      const track = this.#broadcast.track(name, { timescale, priority: kind === "audio" ? 80 : 60, maxBytes: 0 });
       this.#tracks[kind] = { name, format, init: base64, track, group: null, began: 0, last: 0, step: 0, waiting: [] };
     }
     this.#publish();
@@ -69,11 +70,21 @@ export class Packager {
     this.#publish();
   }
 
+  /** Adds a data track or an event timeline, and lists it in the catalogs.
+   * @param {import("../media/records.js").ListedTrack} listed @param {{ timescale: number, priority: number }} info */
+  addDataTrack(listed, info) {
+    const track = this.#broadcast.track(listed.name, info);
+    this.#data.push(listed);
+    this.#publish();
+    return track;
+  }
+
   #publish() {
     const all = Object.values(this.#tracks);
     if (all.length === 0) return; // a viewer could take an empty catalog for the newest
-    this.#write(this.#hang, hang(all, this.#wall));
-    this.#write(this.#msf, msf(all));
+    const media = msf(all), depends = all.map(({ name }) => name);
+    this.#write(this.#hang, { ...hang(all, this.#wall), dataTracks: hangData(this.#data) });
+    this.#write(this.#msf, { ...media, tracks: [...media.tracks, ...this.#data.map((listed) => msfData(listed, depends))] });
   }
 
   #write(track, catalog) {
@@ -175,6 +186,19 @@ function msf(tracks) {
         : { altGroup: 1, width: format.width, height: format.height, framerate: format.framerate }),
     })),
   };
+}
+
+/** @param {import("../media/records.js").ListedTrack[]} tracks */
+function hangData(tracks) {
+  if (tracks.length === 0) return undefined;
+  return Object.fromEntries(tracks.map(({ name, eventType }) => [name, eventType ? { eventType } : {}]));
+}
+
+/** An event timeline is listed as in section 8.2 of MSF, which has no packaging for plain data.
+ * @param {import("../media/records.js").ListedTrack} track @param {string[]} depends the tracks whose time it shares */
+function msfData({ name, eventType }, depends) {
+  const entry = { name, packaging: "data", isLive: true, depends };
+  return eventType ? { ...entry, packaging: "eventtimeline", eventType, mimeType: "application/json" } : entry;
 }
 
 /** @param {Uint8Array} bytes */

@@ -12,6 +12,8 @@ import { release as releaseDevices } from "./source.js";
 const PATIENCE = 1000, CHECK = 2000, STILL = 500;
 
 export class Studio {
+  /** Is called a few times a second at least. */
+  ticked = () => {};
   #stream;
   #video;
   #gain = /** @type {GainNode | null} */ (null);
@@ -41,6 +43,18 @@ export class Studio {
   /** Pictures that were encoded, and those that were left out. */
   get stats() {
     return { pictures: this.#pictures.encoded, dropped: this.#pictures.dropped, sound: this.#sound !== null };
+  }
+
+  /** The timestamp that a frame captured now gets, in milliseconds; null before the first frame and after the end. */
+  get mediaTime() {
+    if (this.#pictures.encoded === 0 || this.#over.signal.aborted) return null;
+    return Math.max(0, performance.now() - this.#offset / 1000);
+  }
+
+  /** Adds a track, and lists it in the catalogs. Returns nothing after the end.
+   * @param {import("../media/records.js").ListedTrack} listed @param {{ timescale: number, priority: number }} info */
+  addDataTrack(listed, info) {
+    return this.#over.signal.aborted ? undefined : this.#packager.addDataTrack(listed, info);
   }
 
   /** Silence instead of sound: the track goes on. @param {boolean} muted */
@@ -146,6 +160,7 @@ export class Studio {
   #tick() {
     const now = performance.now();
     if (this.#last && now - this.#came > STILL) this.#picture(this.#last.clone(), now * 1000);
+    this.ticked();
     if (now - this.#checked < CHECK) return;
     this.#checked = now;
     if (this.#pictures.encoded > 0) this.#packager.correct(this.#wall);
