@@ -11,6 +11,7 @@ import (
 	"strconv"
 	"strings"
 
+	mediacatalog "github.com/moqmesh/moqmesh/internal/media/catalog"
 	"github.com/moqmesh/moqmesh/internal/media/cea608"
 	"github.com/moqmesh/moqmesh/internal/media/hlsindex"
 )
@@ -27,7 +28,8 @@ type (
 		Video *hangVideo `json:"video,omitempty"`
 		Audio *hangAudio `json:"audio,omitempty"`
 		Clock *hangClock `json:"clock,omitempty"`
-		Run   string     `json:"run,omitempty"` // ours: tells this publisher's group numbers from those of an earlier one
+		Run   string     `json:"run,omitempty"`        // ours: tells this publisher's group numbers from those of an earlier one
+		Data  any        `json:"dataTracks,omitempty"` // ours
 	}
 	hangVideo struct {
 		Renditions map[string]hangVideoRendition `json:"renditions"`
@@ -74,9 +76,12 @@ type (
 	}
 )
 
-func hangCatalog(tracks []*outgoing, clock *hangClock, run string) []byte {
-	root := hangRoot{Clock: clock, Run: run}
-	for _, t := range tracks {
+func (w *Writer) hangCatalog() []byte {
+	root := hangRoot{Clock: w.clock.hang(), Run: w.run}
+	if len(w.data.listed) > 0 {
+		root.Data = mediacatalog.HangData(w.data.listed)
+	}
+	for _, t := range w.tracks {
 		container := hangContainer{Kind: "cmaf", Init: base64.StdEncoding.EncodeToString(t.Init)}
 		if t.Video {
 			if root.Video == nil {
@@ -111,11 +116,11 @@ func CheckMSFVersion(version string) error {
 // The catalog of MSF. It has each init segment twice: in its track for readers of draft 00, and in a list for those of later drafts.
 type (
 	msfRoot struct {
-		Version  any        `json:"version"`
-		Complete bool       `json:"isComplete,omitempty"`
-		Tracks   []msfTrack `json:"tracks"`
-		Inits    []msfInit  `json:"initDataList,omitempty"`
-		Run      string     `json:"run,omitempty"` // as in the hang catalog
+		Version  any       `json:"version"`
+		Complete bool      `json:"isComplete,omitempty"`
+		Tracks   []any     `json:"tracks"` // each an msfTrack, or the entry of a data track
+		Inits    []msfInit `json:"initDataList,omitempty"`
+		Run      string    `json:"run,omitempty"` // as in the hang catalog
 	}
 	msfInit struct {
 		ID   string `json:"id"`
@@ -148,14 +153,15 @@ type (
 	}
 )
 
-func msfCatalog(tracks []*outgoing, complete bool, run, version string) []byte {
-	root := msfRoot{Version: 1, Complete: complete, Tracks: []msfTrack{}, Run: run}
+func msfCatalog(tracks []*outgoing, complete bool, run, version string, data ...mediacatalog.DataTrack) []byte {
+	root := msfRoot{Version: 1, Complete: complete, Tracks: []any{}, Run: run}
 	if strings.HasPrefix(version, "draft-") {
 		root.Version = version
 	}
 	if complete {
 		return encode(root)
 	}
+	var names []string
 	for _, t := range tracks {
 		m := msfTrack{
 			Name: t.name, Packaging: "cmaf", Live: true, Role: "audio", RenderGroup: 1, Codec: t.Codec,
@@ -169,7 +175,10 @@ func msfCatalog(tracks []*outgoing, complete bool, run, version string) []byte {
 			m.SampleRate, m.Channels, m.Language = t.SampleRate, strconv.Itoa(t.Channels), t.Language
 		}
 		m.InitRef, root.Inits = t.name, append(root.Inits, msfInit{t.name, "inline", m.Init})
-		root.Tracks = append(root.Tracks, m)
+		root.Tracks, names = append(root.Tracks, m), append(names, t.name)
+	}
+	for _, t := range data {
+		root.Tracks = append(root.Tracks, t.MSF(names))
 	}
 	return encode(root)
 }

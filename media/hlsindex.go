@@ -58,7 +58,7 @@ func (x *indexer) add(o *outgoing, size int, samples []Sample) error {
 func (x *indexer) close(w *Writer) error {
 	err := indexError(x.Decide())
 	if err == nil && x.Decided() && !x.named {
-		err = w.hang.write(x.now, hangCatalog(w.tracks, w.clock.hang(), w.run))
+		err = w.hang.write(x.now, w.hangCatalog())
 	}
 	return errors.Join(err, indexError(x.Close()))
 }

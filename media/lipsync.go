@@ -147,7 +147,7 @@ func (l *lipSync) sample(now time.Time, t *Track, s Sample) error {
 	if d == nil {
 		return l.pass(now, k, s)
 	}
-	d.samples, d.size = append(d.samples, arrival{now, s}), d.size+len(s.Payload)
+	d.samples, d.size = append(d.samples, arrival{now, s}), d.size+s.size()
 	wait, waited := stepWait+min(max(k.usual.most, -k.usual.least), 2*maxAlone), o.position()-d.partner
 	if waited >= wait/2 {
 		d.leads.add(lead)

@@ -30,6 +30,9 @@ type Live struct {
 	streams []*Stream
 	listed  []*Track
 
+	timelines timelines                     // the kinds of events that the source has
+	attach    func(from *Stream, s *Sample) // adds events to a sample; nil = the source has none
+
 	used    bool  // a sample has been delivered
 	dropped error // why the first frame was not
 
@@ -109,15 +112,23 @@ func (l *Live) Flush() error {
 	}()
 	for _, q := range queue {
 		q.stream.track = q.track
-		if err := l.write(q.stream, q.Sample); err != nil {
+		if err := l.pass(q.stream, q.Sample); err != nil {
 			return err
 		}
 	}
 	return nil
 }
 
-// write queues or delivers a sample, after the list of tracks if that has changed.
+// write takes a sample that is new.
 func (l *Live) write(from *Stream, s Sample) error {
+	if l.attach != nil {
+		l.attach(from, &s)
+	}
+	return l.pass(from, s)
+}
+
+// pass queues or delivers a sample, after the list of tracks if that has changed.
+func (l *Live) pass(from *Stream, s Sample) error {
 	if !slices.Contains(l.streams, from) {
 		return nil
 	}
@@ -133,15 +144,18 @@ func (l *Live) write(from *Stream, s Sample) error {
 	}
 	if !l.probed {
 		l.queue = append(l.queue, queued{from, t, s})
-		l.queueSize += len(s.Payload)
+		l.queueSize += s.size()
 		waited := t.Time(s.DTS) - l.queue[0].track.Time(l.queue[0].DTS)
 		if unknown && (waited < probeTime || l.patient) && len(l.queue) < probeSamples && l.queueSize < MaxFrame {
 			return nil
 		}
 		return l.Flush()
 	}
-	if !slices.Equal(all, l.listed) {
+	if !slices.Equal(all, l.listed) || t.timelines != l.timelines {
 		l.listed = slices.Clone(all)
+		for _, t := range all {
+			t.timelines = l.timelines
+		}
 		if err := l.to.Tracks(l.listed); err != nil {
 			return err
 		}

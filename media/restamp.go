@@ -56,7 +56,7 @@ func (r *Restamper) Sample(now time.Time, t *Track, s Sample) error {
 	if n := len(k.held); n > 0 {
 		before := k.held[n-1]
 		if before.Delay > 0 && !k.doubts(before, s) && n < maxHeld && k.heldSize < MaxFrame {
-			k.held, k.heldSize = append(k.held, s), k.heldSize+len(s.Payload)
+			k.held, k.heldSize = append(k.held, s), k.heldSize+s.size()
 			return nil
 		}
 		r.judge(k, s)
@@ -70,7 +70,7 @@ func (r *Restamper) Sample(now time.Time, t *Track, s Sample) error {
 			return err
 		}
 	} else {
-		k.held, k.heldSize, k.heldAt = append(k.held, s), len(s.Payload), now
+		k.held, k.heldSize, k.heldAt = append(k.held, s), s.size(), now
 		r.tracks = append(slices.Delete(r.tracks, i, i+1), k)
 	}
 	return r.releaseConfirmed()

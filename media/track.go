@@ -49,6 +49,8 @@ type Track struct {
 	profile    string // of H.264 or H.265, with chroma format and bit depth
 	interlaced bool   // frames of H.264 may come as two fields
 	reorder    int    // see reorderOf
+
+	timelines timelines // of its source, when the track was listed
 }
 
 // continues says whether a player of another track can go on with the samples of t: at most their parameter sets differ, and key
@@ -70,6 +72,9 @@ type Sample struct {
 	Delay time.Duration
 	// Captured is the time of PTS by a clock that the sender has for all tracks. Only the sample after a [Stream.Report] has it.
 	Captured time.Time
+
+	events    []sourceEvent // those that a Writer publishes with the sample
+	sourcePTS int64         // the PTS as the Writer got it
 }
 
 // Sink takes what a source brings. Its errors end the source.
@@ -97,7 +102,7 @@ func skip(to Sink, reason error) {
 
 // skipData names a track that is neither video nor audio.
 func skipData(to Sink, name string) {
-	warn(to, WarnTrack, `only video and audio are carried, and ffmpeg leaves out the rest with "-sn -dn"`, "%s", name)
+	warn(to, WarnTrack, `only video, audio and the events of MPEG-TS are carried, and ffmpeg leaves out the rest with "-sn -dn"`, "%s", name)
 }
 
 func (t *Track) kind() string {

@@ -41,9 +41,13 @@ type tsReader struct {
 	streams  []*tsStream
 	skipped  []error
 	buffered int // bytes in all streams
+
+	eventStreams []*tsEventStream
+	waiting      []waitingEvent
 }
 
-// ReadTS delivers the samples of an MPEG transport stream until it ends. Damaged frames are dropped.
+// ReadTS delivers the samples of an MPEG transport stream until it ends. Damaged frames are dropped. Cues of SCTE-35 and ID3 tags
+// travel inside the samples, and a [Writer] that gets those publishes them.
 func ReadTS(r io.Reader, to Sink) error { return ReadOptions{}.ReadTS(r, to) }
 
 // ReadTS is [ReadTS] with options.
@@ -52,6 +56,7 @@ func (o ReadOptions) ReadTS(r io.Reader, to Sink) error {
 }
 
 func (r *tsReader) read(in *bufio.Reader) error {
+	defer r.dropWaitingEvents()
 	if err := r.run(in); err != nil {
 		return fmt.Errorf("read MPEG-TS: %w", err)
 	}
@@ -148,14 +153,10 @@ func (r *tsReader) packet(p []byte) error {
 		if s.pid != pid {
 			continue
 		}
-		counter := p[3] & 0xF
-		if counter == s.counter && s.begun && bytes.Equal(f.b, s.last) { // a packet may be sent twice, with another PCR
+		repeated, lost := s.follow(p, adaptation, f.b)
+		if repeated {
 			return nil
 		}
-		spliced := len(adaptation) > 0 && adaptation[0]&0x80 != 0
-		s.counts = s.counts || s.begun && counter != s.counter // some senders never count
-		lost := s.counts && !spliced && (s.counter+1)&0xF != counter
-		s.begun, s.counter, s.last = true, counter, append(s.last[:0], f.b...)
 		if p[3]&0xC0 != 0 {
 			r.live.drop(WarnTrack, "descramble it first", "%s is scrambled", s.out.name)
 			s.out.absent = true
@@ -165,7 +166,32 @@ func (r *tsReader) packet(p []byte) error {
 		s.padded = p[3]&0x20 != 0 && (len(adaptation) == 0 || adaptation[0] == 0 || adaptation[len(adaptation)-1] == 0xFF)
 		return err
 	}
+	for _, s := range r.eventStreams {
+		if s.pid == pid {
+			s.packet(p, adaptation, f.b)
+		}
+	}
 	return nil
+}
+
+// continuity follows the continuity counter of a PID (section 2.4.3.3).
+type continuity struct {
+	begun, counts bool // it has had a packet, and its counter has moved
+	counter       byte
+	last          []byte // the payload of the last packet
+}
+
+// follow takes a packet, and reports whether it repeats the last one, or whether packets before it are lost.
+func (c *continuity) follow(p, adaptation, payload []byte) (repeated, lost bool) {
+	counter := p[3] & 0xF
+	if counter == c.counter && c.begun && bytes.Equal(payload, c.last) { // a packet may be sent twice, with another PCR
+		return true, false
+	}
+	spliced := len(adaptation) > 0 && adaptation[0]&0x80 != 0
+	c.counts = c.counts || c.begun && counter != c.counter // some senders never count
+	lost = c.counts && !spliced && (c.counter+1)&0xF != counter
+	c.begun, c.counter, c.last = true, counter, append(c.last[:0], payload...)
+	return false, lost
 }
 
 // carry follows the map of the chosen program. Streams that stay as they are do not notice a change of others.
@@ -191,12 +217,12 @@ func (r *tsReader) carry(entries []tsEntry) error {
 	if len(r.streams) == 0 {
 		r.used = r.used || r.live != nil && r.live.used
 		r.live = NewLive(r.to)
-		r.live.patient = r.patient
+		r.live.patient, r.live.attach = r.patient, r.attachEvents
 	}
 	r.skipped = refusals(entries)
 	for _, e := range entries {
 		switch {
-		case slices.Contains(r.entries, e):
+		case slices.Contains(r.entries, e), e.data != 0:
 		case e.codec != 0:
 			r.streams = append(r.streams, newTSStream(r, e))
 		case e.media:
@@ -205,6 +231,7 @@ func (r *tsReader) carry(entries []tsEntry) error {
 			skipData(r.to, fmt.Sprintf("PID %d has %s", e.pid, e.name))
 		}
 	}
+	r.carryEvents(entries)
 	r.entries = entries
 	return nil
 }

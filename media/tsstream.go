@@ -14,10 +14,9 @@ type tsStream struct {
 	r   *tsReader
 	out *Stream
 
-	begun, counts bool // it has had a packet, and its continuity counter has moved
-	counter       byte
-	last          []byte // the payload of the last packet
-	padded        bool   // that was filled up, as the last of a PES packet is
+	continuity
+	padded    bool  // the last packet was filled up, as the last of a PES packet is
+	delivered int64 // the DTS of the last sample; 0 = none yet
 
 	open   bool   // a PES packet is being read
 	header []byte // of that, while it is incomplete
@@ -118,10 +117,7 @@ func (s *tsStream) readHeader(b []byte) (rest []byte, err error) {
 		return nil, nil
 	}
 	f := fields{b: h[fixed:][:h[8]]}
-	timestamp := func() int64 {
-		v := f.uint(5) // three parts, each followed by a marker bit
-		return s.r.clock.unwrap(int64(v>>33&7<<30 | v>>17&0x7FFF<<15 | v>>1&0x7FFF))
-	}
+	timestamp := func() int64 { return s.r.clock.unwrap(pesTimestamp(&f)) }
 	m := tsMark{offset: len(s.data), stamped: h[7]&0x80 != 0 && len(f.b) >= 5}
 	if m.stamped {
 		m.pts = timestamp()
@@ -133,6 +129,12 @@ func (s *tsStream) readHeader(b []byte) (rest []byte, err error) {
 	s.header, s.marks = nil, append(s.marks, m)
 	s.left = max(int(h[4])<<8+int(h[5])-3-int(h[8]), -1)
 	return h[fixed+int(h[8]):], err
+}
+
+// pesTimestamp reads a PTS or DTS: three parts, each followed by a marker bit.
+func pesTimestamp(f *fields) int64 {
+	v := f.uint(5)
+	return int64(v>>33&7<<30 | v>>17&0x7FFF<<15 | v>>1&0x7FFF)
 }
 
 // advance takes a timestamp, and ends the last picture of streams that have been quiet for a second: no data waits longer for

@@ -4,6 +4,9 @@ import (
 	"errors"
 	"fmt"
 	"slices"
+	"strings"
+
+	"github.com/moqmesh/moqmesh/internal/media/scte35"
 )
 
 // tsCodec is a codec that is carried.
@@ -20,7 +23,8 @@ const (
 // tsEntry is what a program map says about an elementary stream.
 type tsEntry struct {
 	pid      uint16
-	codec    tsCodec // 0 = it is left out
+	codec    tsCodec // 0 = it is no video or audio that is carried
+	data     tsData  // 0 = it has no events
 	channels int     // of Opus
 	language string  // of ISO 639-2
 	name     string  // of what is left out
@@ -53,7 +57,7 @@ const maxPrograms = 256
 // section collects the tables in the packets of a PID (ISO/IEC 13818-1, section 2.4.4).
 type section []byte
 
-// add returns the tables that are complete and correct, without their checksums.
+// add returns the sections that are complete.
 func (s *section) add(start bool, payload []byte) (tables [][]byte) {
 	if start {
 		f := fields{b: payload}
@@ -70,26 +74,12 @@ func (s *section) add(start bool, payload []byte) (tables [][]byte) {
 		if *s = nil; b[0] == 0xFF { // stuffing
 			break
 		}
-		if size >= 12 && tsChecksum(b[:size]) == 0 && b[5]&1 != 0 { // or it is not valid yet
-			tables = append(tables, b[:size-4])
-		}
+		tables = append(tables, b[:size])
 		if start {
 			*s = b[size:]
 		}
 	}
 	return tables
-}
-
-// tsChecksum is the CRC-32 of annex A, whose bit order package crc32 does not have.
-func tsChecksum(b []byte) uint32 {
-	crc := ^uint32(0)
-	for _, c := range b {
-		crc ^= uint32(c) << 24
-		for range 8 {
-			crc = crc<<1 ^ crc>>31*0x04C11DB7
-		}
-	}
-	return crc
 }
 
 // tables takes a packet of the PAT or of program maps.
@@ -101,6 +91,10 @@ func (r *tsReader) tables(pid uint16, start bool, payload []byte) error {
 		r.sections[pid] = new(section)
 	}
 	for _, table := range r.sections[pid].add(start, payload) {
+		if len(table) < 12 || scte35.Checksum(table) != 0 || table[5]&1 == 0 { // damaged, or not valid yet
+			continue
+		}
+		table = table[:len(table)-4]
 		if pid == 0 {
 			r.association(table)
 		} else if err := r.programMap(table); err != nil {
@@ -232,16 +226,49 @@ var (
 func parseProgramMap(table []byte) (entries []tsEntry) {
 	f := fields{b: table}
 	f.take(10)
-	for f.take(int(f.uint(2) & 0xFFF)); len(f.b) >= 5; {
+	program := f.take(int(f.uint(2) & 0xFFF))
+	for len(f.b) >= 5 {
 		kind, pid := byte(f.uint(1)), uint16(f.uint(2)&0x1FFF)
 		descriptors := f.take(int(f.uint(2) & 0xFFF))
 		e := describeStream(kind, descriptors)
+		if e.codec == 0 && !e.media {
+			e.data = describeData(kind, program, descriptors)
+		}
 		e.language = streamLanguage(descriptors)
 		if e.pid = pid; !slices.ContainsFunc(entries, func(e tsEntry) bool { return e.pid == pid }) {
 			entries = append(entries, e)
 		}
 	}
 	return entries
+}
+
+// describeData returns which events a stream has, by its type, the descriptors of its program, and its own.
+func describeData(kind byte, program, descriptors []byte) tsData {
+	const private, metadata, splices = 0x06, 0x15, 0x86
+	const registration, metadataDescriptor, cueIdentifier = 0x05, 0x26, 0x8A
+	tags := hasDescriptor(descriptors, registration, "ID3 ") || hasDescriptor(descriptors, metadataDescriptor, "ID3 ")
+	cues := hasDescriptor(descriptors, registration, "CUEI") || hasDescriptor(descriptors, cueIdentifier, "")
+	switch {
+	case kind == splices && !hasDescriptor(program, registration, "HDMV"): // on a Blu-ray Disc it is DTS-HD
+		return tsCues
+	case (kind == private || kind == metadata) && tags:
+		return tsTags
+	case kind == private && (cues || len(descriptors) == 0 && hasDescriptor(program, registration, "CUEI")):
+		return tsCues
+	case kind == private && len(descriptors) == 0:
+		return tsPrivate
+	}
+	return 0
+}
+
+// hasDescriptor reports whether a descriptor with a tag contains some text.
+func hasDescriptor(descriptors []byte, tag byte, text string) bool {
+	for f := (fields{b: descriptors}); len(f.b) > 0; {
+		if found, d := byte(f.uint(1)), f.take(int(f.uint(1))); found == tag && strings.Contains(string(d), text) {
+			return true
+		}
+	}
+	return false
 }
 
 // streamLanguage reads an ISO_639_language_descriptor (section 2.6.18).
@@ -257,7 +284,7 @@ func streamLanguage(descriptors []byte) string {
 
 // describeStream reads the type and the descriptors of a stream.
 func describeStream(kind byte, descriptors []byte) tsEntry {
-	const private, splices, registration, extension = 0x06, 0x86, 0x05, 0x7F
+	const private, registration, extension = 0x06, 0x05, 0x7F
 	if codec := tsCodecs[kind]; codec != 0 {
 		return tsEntry{codec: codec}
 	}
@@ -265,9 +292,6 @@ func describeStream(kind byte, descriptors []byte) tsEntry {
 		return tsEntry{name: name, media: true}
 	}
 	e := tsEntry{name: fmt.Sprintf("data of stream type %#02x", kind)}
-	if kind == splices {
-		e.name = "SCTE-35 cues"
-	}
 	for f := (fields{b: descriptors}); len(f.b) > 0; {
 		tag, d := byte(f.uint(1)), f.take(int(f.uint(1)))
 		key := string(append([]byte{tag}, d[:min(len(d), map[byte]int{registration: 4, extension: 1}[tag])]...))

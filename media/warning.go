@@ -24,6 +24,7 @@ const (
 	WarnLongGroup = "long_group"    // a group is longer than an HLS segment may be
 	WarnTooLarge  = "size_limit"    // a frame or group is beyond a limit
 	WarnEdit      = "edit_list"     // an edit list is not followed in full
+	WarnEvent     = "event_skipped" // a cue of SCTE-35, an ID3 tag or another event is left out
 	WarnTruncated = "input_cut_off" // a track lists frames that the input does not have
 )
 
@@ -32,6 +33,7 @@ const (
 	adviceKeys    = `have the encoder send a key frame every one or two seconds, in ffmpeg with "-g 50"`
 	adviceDamaged = "look for loss on the way from the encoder, and with SRT raise the latency; a file is damaged"
 	adviceRemux   = `write the input anew, in ffmpeg with "-c copy"`
+	adviceEvents  = "send fewer or smaller events"
 	adviceClock   = "check the clock of the encoder, and what rewrites its timestamps on the way"
 )
 

@@ -45,6 +45,9 @@ type Writer struct {
 	MSFVersion string
 	// Restamped says that the samples come from a [Restamper], so that nothing is corrected twice.
 	Restamped bool
+	// DataTracks are listed in the first catalogs, so that players subscribe before the first message: names for
+	// [Writer.Message], and [EventTrack]. Set them before the first call of Tracks.
+	DataTracks []string
 
 	b         *moq.Broadcast
 	run       string // set by the first call of Tracks
@@ -57,6 +60,7 @@ type Writer struct {
 	failed    error    // of a held sample that Restart has published
 	line      timeline
 	clock     wallClock
+	data      dataTracks
 	newest    boundary // the video group with the highest number; zero = none yet
 
 	bitrateGrown bool // with the last sample
@@ -105,6 +109,9 @@ func (w *Writer) Tracks(now time.Time, all []*Track) error {
 		return errTracks
 	}
 	if err := w.strays.Tracks(all); err != nil {
+		return err
+	}
+	if err := w.createDeclared(all); err != nil {
 		return err
 	}
 	if w.run == "" {
@@ -174,17 +181,17 @@ func (w *Writer) name(t *Track) string {
 // publish writes both catalogs.
 func (w *Writer) publish(now time.Time) error {
 	w.index.named = w.index.Decided()
-	if err := w.hang.write(now, hangCatalog(w.tracks, w.clock.hang(), w.run)); err != nil {
+	if err := w.hang.write(now, w.hangCatalog()); err != nil {
 		return err
 	}
-	return w.msf.write(now, msfCatalog(w.tracks, false, w.run, w.MSFVersion))
+	return w.msf.write(now, msfCatalog(w.tracks, false, w.run, w.MSFVersion, w.data.listed...))
 }
 
 // Restart says that the source starts anew, as an encoder does that reconnects. The broadcast's time continues after the real gap.
 // Without this call, only a jump of more than a second back or ten ahead counts as a restart.
 func (w *Writer) Restart() {
 	w.failed = w.strays.Flush()
-	w.line.broken = true
+	w.line.broken, w.data.restartedAt = true, w.data.taken
 	for _, o := range w.tracks {
 		o.time.begun, o.continuous = false, false
 	}
@@ -197,6 +204,10 @@ func (w *Writer) Sample(now time.Time, t *Track, s Sample) error {
 	}
 	if w.failed != nil {
 		return w.failed
+	}
+	s.sourcePTS = s.PTS
+	if w.leading().source == t {
+		w.data.taken++
 	}
 	if w.Restamped {
 		return w.place(now, t, s)
@@ -239,7 +250,10 @@ func (w *Writer) place(now time.Time, t *Track, s Sample) error {
 	if changed || w.index.Decided() && !w.index.named {
 		err = w.publish(now)
 	} else if now.Sub(w.msf.written) >= msfInterval {
-		err = w.msf.write(now, msfCatalog(w.tracks, false, w.run, w.MSFVersion))
+		err = w.msf.write(now, msfCatalog(w.tracks, false, w.run, w.MSFVersion, w.data.listed...))
+	}
+	if err == nil {
+		err = w.advanceData(now, o, s)
 	}
 	switch {
 	case err != nil:
@@ -346,7 +360,7 @@ const WithdrawDelay = 500 * time.Millisecond
 
 // Close ends all tracks. The caller withdraws the broadcast.
 func (w *Writer) Close() error {
-	held := w.strays.Flush()
+	held := cmp.Or(w.strays.Flush(), w.closeData())
 	for _, o := range w.tracks {
 		o.end()
 	}

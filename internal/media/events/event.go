@@ -96,7 +96,7 @@ func newRecord(at time.Duration, data any) (Record, error) {
 	if at < 0 || at.Milliseconds() >= maxMillis {
 		return Record{}, fmt.Errorf("%w: its time is %v", ErrInvalid, at)
 	}
-	encoded, err := marshal(data)
+	encoded, err := Marshal(data)
 	if err != nil {
 		return Record{}, fmt.Errorf("%w: %w", ErrInvalid, err)
 	}
@@ -106,8 +106,8 @@ func newRecord(at time.Duration, data any) (Record, error) {
 	return Record{Time: at.Truncate(time.Millisecond), Data: encoded}, nil
 }
 
-// marshal is json.Marshal without the escapes for HTML, which would make a value grow beyond its limit.
-func marshal(v any) ([]byte, error) {
+// Marshal is json.Marshal without the escapes for HTML, which would make a value grow beyond its limit.
+func Marshal(v any) ([]byte, error) {
 	var out bytes.Buffer
 	encoder := json.NewEncoder(&out)
 	encoder.SetEscapeHTML(false)

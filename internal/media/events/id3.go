@@ -27,7 +27,7 @@ type tagValue struct {
 func TagRecord(run string, at time.Duration, tag []byte) (Record, error) {
 	sum := sha256.Sum256(fmt.Appendf(nil, "%s %d %s", run, at.Milliseconds(), tag))
 	record := func(frames []id3.Frame) (Record, error) {
-		value, err := marshal(tagValue{tag, append([]id3.Frame{}, frames...)})
+		value, err := Marshal(tagValue{tag, append([]id3.Frame{}, frames...)})
 		if err != nil {
 			return Record{}, fmt.Errorf("%w: %w", ErrInvalid, err)
 		}

@@ -64,14 +64,22 @@ func (n *Inserter) packet(p []byte) {
 	switch {
 	case p[1]&0x40 == 0 || len(payload) < 14:
 	case payload[0] == 0 && payload[1] == 2: // a program map
-		end := 4 + int(payload[2]&0xF)<<8 + int(payload[3])
-		n.out.Sections(int(p[1]&0x1F)<<8|int(p[2]), Seal(slices.Concat(payload[1:end-4], []byte(n.Entries))))
+		n.out.Sections(int(p[1]&0x1F)<<8|int(p[2]), n.programMap(payload[1:]))
 		return
 	case bytes.HasPrefix(payload, []byte{0, 0, 1}) && payload[3]&0xF0 == 0xE0 && payload[7]&0x80 != 0 && n.BeforeFrame != nil:
 		low := int64(binary.BigEndian.Uint32(payload[10:]))
 		n.BeforeFrame(int64(payload[9]>>1&7)<<30 | low>>17<<15 | low>>1&0x7FFF)
 	}
 	n.out.packet(p)
+}
+
+// programMap adds the registration descriptor of SCTE-35 to a program map, and the entries.
+func (n *Inserter) programMap(table []byte) []byte {
+	const registration, infoAt = "\x05\x04CUEI", 12
+	end := 3 + int(table[2]) - 4
+	table = slices.Concat(table[:infoAt], []byte(registration), table[infoAt:end], []byte(n.Entries))
+	table[infoAt-1] += byte(len(registration))
+	return Seal(table)
 }
 
 // Sections writes sections that follow each other at once. All but the last must be short, so that they begin in one packet.
