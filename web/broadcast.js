@@ -10,10 +10,15 @@
 // One broadcast can be served by several sessions: relays see that it is the same, and viewers go on.
 
 import { Reader, Writer } from "./bytes.js";
+import { History } from "./messages/history.js";
+import { indexFrom } from "./messages/search.js";
 import { refuse, Served } from "./publish/served.js";
 
-/** How many groups a track keeps for a relay that comes later, or comes back. */
-const KEPT = 2;
+/** How many bytes a track keeps by default for a relay that comes later, or comes back. */
+const MAX_BYTES = 16 << 20;
+
+/** How long no relay must have asked for a track until all count as served, and how often that is checked, in milliseconds. */
+const QUIET = 1000, POLL = 50;
 
 /** How long the end waits until relays have everything, in milliseconds. */
 const FAREWELL = 1000;
@@ -44,6 +49,8 @@ export class Broadcast {
   #tracks = /** @type {Map<string, TrackWriter>} */ (new Map());
   #over = new AbortController();
   #work = /** @type {Set<Promise<void>>} */ (new Set());
+  #reads = 0; // subscriptions and fetches that are being served
+  #readAt = -Infinity; // when the last of them ended
   #asked = /** @type {WeakMap<object, () => void>} */ (new WeakMap()); // by transport
 
   /** @param {string} name relative to the path of the session's URL */
@@ -52,10 +59,11 @@ export class Broadcast {
   }
 
   /** Adds a track. @param {string} name
-   * @param {{ timescale: number, priority?: number, maxAge?: number }} info timescale: units of timestamps in a second;
-   *   priority: 0 to 255, higher is more urgent; maxAge: for how long relays keep a group, in milliseconds */
-  track(name, { timescale, priority = 128, maxAge = 30_000 }) {
-    const track = new TrackWriter({ timescale, priority, maxAge });
+   * @param {{ timescale?: number, priority?: number, maxAge?: number, maxBytes?: number }} [info] timescale: units of
+   *   timestamps in a second; priority: 0 to 255, higher is more urgent; maxAge: for how long the page and relays keep a
+   *   group, in milliseconds; maxBytes: how much the page keeps at most, but always the two newest groups */
+  track(name, { timescale = 1000, priority = 128, maxAge = 30_000, maxBytes = MAX_BYTES } = {}) {
+    const track = new TrackWriter({ timescale, priority, maxAge }, maxBytes);
     this.#tracks.set(name, track);
     return track;
   }
@@ -69,6 +77,19 @@ export class Broadcast {
     await Promise.race([Promise.all(served), late]);
   }
 
+  /** Ends all tracks, and resolves with true when a relay has been connected for a second without asking for any.
+   * @param {() => boolean} connected @param {number} timeout after which it resolves with false, in milliseconds */
+  async drain(connected, timeout) {
+    for (const track of this.#tracks.values()) track.close();
+    const began = performance.now();
+    for (let now = began, busyAt = began; now - began < timeout; now = performance.now()) {
+      busyAt = this.#reads > 0 || !connected() ? now : Math.max(busyAt, this.#readAt);
+      if (now - busyAt >= QUIET) return true;
+      await new Promise((wake) => { setTimeout(wake, POLL); });
+    }
+    return false;
+  }
+
   /** Resolves at the next request over a transport. A relay sends its first when it has accepted the session.
    * @param {object} transport @returns {Promise<void>} */
   asked(transport) {
@@ -80,9 +101,14 @@ export class Broadcast {
   async serve(type, reader, writable, transport) {
     this.#asked.get(transport)?.();
     const work = this.#answer(type, reader, writable, transport).catch(() => refuse(writable));
+    const reads = type === SUBSCRIBE || type === FETCH;
     this.#work.add(work);
+    if (reads) this.#reads++;
     await work;
     this.#work.delete(work);
+    if (!reads) return;
+    this.#reads--;
+    this.#readAt = performance.now();
   }
 
   async #answer(type, reader, writable, transport) {
@@ -98,8 +124,8 @@ export class Broadcast {
       return writer.close();
     }
     request.u8(); // priority
-    const sequence = request.varint(), group = track.groups.find((g) => g.sequence === sequence);
-    if (!group) return refuse(writable, NOT_FOUND);
+    const sequence = request.varint(), group = track.groups[indexFrom(track.groups, sequence)];
+    if (group?.sequence !== sequence) return refuse(writable, NOT_FOUND);
     const writer = writable.getWriter();
     await group.copy(writer);
     return writer.close();
@@ -121,20 +147,35 @@ export class Broadcast {
 
 /** A track that is published. Groups are written in order. */
 export class TrackWriter {
-  /** The newest, which relays can still ask for. */
-  groups = /** @type {GroupWriter[]} */ ([]);
+  /** Those that relays can still ask for, the oldest first. @type {GroupWriter[]} */
+  groups;
   over = false;
   /** Rings with each group, frame and end. */
   bell = new Bell();
   #next = 0;
+  #history;
+  #failure = /** @type {unknown} */ (null);
 
-  /** @param {{ timescale: number, priority: number, maxAge: number }} info */
-  constructor(info) {
+  /** @param {{ timescale: number, priority: number, maxAge: number }} info @param {number} [maxBytes] of the groups that it keeps */
+  constructor(info, maxBytes = MAX_BYTES) {
     this.info = info;
+    this.#history = /** @type {History<GroupWriter>} */ (new History(info.maxAge, maxBytes));
+    this.groups = this.#history.groups;
+  }
+
+  /** Publishes a message, as a group of its own. It throws if the track is closed.
+   * @param {Uint8Array | string} payload that nobody changes any more; text is sent as UTF-8
+   * @param {number} [timestamp] in units of the timescale; by default the time since 1970 */
+  write(payload, timestamp = Math.round(((performance.timeOrigin + performance.now()) / 1000) * this.info.timescale)) {
+    if (this.over) throw this.#failure ?? new Error("the track is closed");
+    const group = this.group();
+    group.write(timestamp, typeof payload === "string" ? new TextEncoder().encode(payload) : payload);
+    group.close();
   }
 
   /** Ends the group before, and begins another. @param {number} [sequence] higher than those before */
   group(sequence = this.#next) {
+    if (this.#failure) throw this.#failure;
     if (sequence < this.#next) throw new Error(`group ${sequence} comes after ${this.#next - 1}`);
     const before = this.groups.at(-1), group = new GroupWriter(sequence, this.bell);
     if (before) {
@@ -142,7 +183,7 @@ export class TrackWriter {
       before.after = group;
     }
     this.#next = sequence + 1;
-    this.groups = [...this.groups, group].slice(-KEPT);
+    this.#history.add(performance.now(), group);
     this.bell.ring();
     return group;
   }
@@ -152,8 +193,9 @@ export class TrackWriter {
     return this.#next;
   }
 
-  /** No group follows. */
-  close() {
+  /** No group follows. @param {unknown} [failure] what later writes throw */
+  close(failure) {
+    this.#failure ??= failure;
     this.groups.at(-1)?.close();
     this.over = true;
     this.bell.ring();

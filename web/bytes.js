@@ -111,6 +111,8 @@ export class Reader {
   #reader;
   #chunks = /** @type {Uint8Array[]} */ ([]);
   #size = 0; // bytes in chunks
+  #pulling = /** @type {Promise<boolean> | null} */ (null);
+  #ended = false;
   /** Bytes that it has got from the stream. */
   received = 0;
 
@@ -122,13 +124,27 @@ export class Reader {
   /** Waits for n bytes. false: the stream ended before. */
   async #fill(n) {
     while (this.#size < n) {
-      const { value, done } = await this.#reader.read();
+      if (!(await this.pull())) return false;
+    }
+    return true;
+  }
+
+  /** Moves one more chunk of the stream into memory. false: the stream has ended. @returns {Promise<boolean>} */
+  pull() {
+    return this.#pulling ??= this.#reader.read().then(({ value, done }) => {
+      this.#ended = done;
       if (done) return false;
+      this.#pulling = null;
       this.#chunks.push(value);
       this.#size += value.length;
       this.received += value.length;
-    }
-    return true;
+      return true;
+    });
+  }
+
+  /** Whether the stream is known to have ended, and all of it has been taken. */
+  get exhausted() {
+    return this.#ended && this.#size === 0;
   }
 
   /** Whether another byte comes before the end. */

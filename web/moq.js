@@ -7,6 +7,7 @@
 //   for await (const group of track) for await (const frame of group) …
 
 import { Reader, Writer } from "./bytes.js";
+import { GroupQueue } from "./messages/groupqueue.js";
 import { Connection, dial } from "./qmux/connection.js";
 import { offersRenewal, renew } from "./renewal.js";
 import { openEither, VERSION } from "./transport.js";
@@ -24,8 +25,11 @@ const NOT_FOUND = 0x33;
 /** The largest frame taken, in bytes: as large as relays pass on. */
 const MAX_FRAME = 32 << 20;
 
-/** How many groups wait for a slow page before the oldest is let go. */
-const MAX_WAITING = 8;
+/** Answers to SUBSCRIBE (section 8). */
+const START = 0, END = 1;
+
+/** How long groups may take to arrive after the end of their track, in milliseconds. */
+const END_GRACE = 1000;
 
 /** One frame; its timestamp is in units of the track's timescale.
  * @typedef {{ timestamp: number, payload: Uint8Array }} Frame */
@@ -66,6 +70,7 @@ export class Group {
         this.arriving = timestamp;
         const payload = await this.#reader.take(size);
         this.arriving = null;
+        this.#reader.more().catch(() => {}); // sees the end meanwhile, so that a group that was read whole is not late
         yield { timestamp, payload };
       }
     } catch (err) {
@@ -83,6 +88,11 @@ export class Group {
     this.#reader.cancel();
   }
 
+  /** For the track: moves more of it into memory. false: there is no more. */
+  pull() {
+    return this.#reader.pull().catch(() => false); // its loop throws
+  }
+
   /** For the track: another came that is newer. @param {number} due when this one is too old */
   outdate(due) {
     this.#due = Math.min(this.#due, due);
@@ -90,24 +100,26 @@ export class Group {
 
   /** For the track: gives it up if it is too old. @param {number} now */
   expired(now) {
-    if (now < this.#due || this.over) return this.late;
+    if (now < this.#due || this.over || this.#reader.exhausted) return this.late;
     this.late = true;
     this.close();
     return true;
   }
 }
 
-/** A subscription: read its groups, in the order in which they come, with `for await`. A page that falls behind
- * by more than maxAge goes on with the newest. To leave the loop is to unsubscribe. */
+/** A subscription: read its groups with `for await`, as they come; of those that wait, the lowest comes first. A page that
+ * falls behind loses the groups that are older than maxAge. The loop ends when the track is complete, and throws an error
+ * with the name BrokenTrackError if the track or its session breaks off. To leave the loop is to unsubscribe. */
 export class Track {
-  /** Groups let go because the page did not take them in time. */
-  dropped = 0;
-  #waiting = /** @type {Group[]} */ ([]);
-  #reading = /** @type {Group[]} */ ([]); // handed to the page
-  #newest = -1; // sequence
-  #behind = false; // a group got too old while the page read it
+  /** One past the last group; null until the relay has said so. @type {number | null} */
+  groupEnd = null;
+  #queue;
   #wake = () => {};
   #over = false;
+  #failure = /** @type {Error | null} */ (null);
+  #arrived = 0; // groups
+  #expected = Infinity; // how many groups end the track
+  #timer = /** @type {ReturnType<typeof setTimeout> | undefined} */ (undefined);
   #stop;
   #maxAge;
 
@@ -118,31 +130,46 @@ export class Track {
     this.timescale = timescale;
     this.#stop = stop;
     this.#maxAge = maxAge;
+    this.#queue = new GroupQueue(maxAge);
+  }
+
+  /** Groups let go because the page did not take them in time. */
+  get dropped() {
+    return this.#queue.dropped;
+  }
+
+  set dropped(count) {
+    this.#queue.dropped = count;
   }
 
   /** Unsubscribes. */
   close() {
     this.end();
-    for (const group of this.#waiting.splice(0)) group.close();
+    this.#failure = null;
+    this.#queue.clear();
     this.#stop();
   }
 
   /** For the session: a group has come. @param {Group} group */
   push(group) {
     if (this.#over) return group.close();
-    const now = performance.now(), due = now + this.#maxAge;
-    for (const g of [...this.#reading, ...this.#waiting]) if (g.sequence < group.sequence) g.outdate(due);
-    if (group.sequence < this.#newest) group.outdate(due);
-    this.#newest = Math.max(this.#newest, group.sequence);
-    this.#look(now); // a group that waits for its next frame notices nothing itself
-    this.#waiting.push(group);
-    if (this.#waiting.length > MAX_WAITING) this.#drop(this.#waiting[0]);
+    this.#queue.push(performance.now(), group);
+    if (++this.#arrived >= this.#expected) this.end();
     this.#wake();
   }
 
-  /** For the session: no other will come. */
-  end() {
+  /** For the session: the relay has sent all groups, but some may still be on their way. @param {number} count how many */
+  expect(count) {
+    this.#expected = count;
+    if (this.#over || this.#arrived >= count) return this.end();
+    this.#timer = setTimeout(() => this.end(), Math.min(this.#maxAge, END_GRACE));
+  }
+
+  /** For the session: no other will come. @param {unknown} [cause] why the track is incomplete */
+  end(cause) {
+    if (cause && !this.#over) this.#failure = Object.assign(new Error("the track has broken off", { cause }), { name: "BrokenTrackError" });
     this.#over = true;
+    clearTimeout(this.#timer);
     this.#wake();
   }
 
@@ -150,40 +177,15 @@ export class Track {
   async *[Symbol.asyncIterator]() {
     try {
       for (;;) {
-        const group = this.#next(performance.now());
+        const group = this.#queue.take(performance.now());
         if (group) yield group;
+        else if (this.#failure) throw this.#failure;
         else if (this.#over) return;
         else await new Promise((wake) => { this.#wake = () => wake(null); });
       }
     } finally {
       this.close();
     }
-  }
-
-  /** The group to read next. Who is late goes on with the newest: the one after would soon be too old as well.
-   * @param {number} now */
-  #next(now) {
-    this.#look(now);
-    if (this.#behind || this.#waiting.some((g) => g.expired(now))) {
-      for (const g of this.#waiting.filter((g) => g.sequence < this.#newest)) this.#drop(g);
-    }
-    this.#behind = false;
-    const group = this.#waiting.shift();
-    if (group) this.#reading.push(group);
-    return group;
-  }
-
-  /** Sees which groups the page still reads. @param {number} now */
-  #look(now) {
-    for (const g of this.#reading) if (g.expired(now)) this.#behind = true;
-    this.#reading = this.#reading.filter((g) => !g.over);
-  }
-
-  /** @param {Group} group that waits */
-  #drop(group) {
-    this.#waiting.splice(this.#waiting.indexOf(group), 1);
-    group.close();
-    this.dropped++;
   }
 }
 
@@ -216,6 +218,7 @@ export class Session {
 
   /** Ends the session. */
   close() {
+    for (const track of this.#tracks.values()) track.end();
     this.#transport.close({ closeCode: 0, reason: "" });
   }
 
@@ -244,18 +247,23 @@ export class Session {
    * is there. One that comes again while it is there has another way or publisher. To leave the
    * loop is to follow no longer.
    * @param {string} prefix
-   * @param {{ publishers?: boolean }} [options] publishers: also tell who publishes, by a text that is the same at every relay;
-   *   "" = unknown
+   * @param {{ publishers?: boolean, signal?: AbortSignal }} [options] publishers: also tell who publishes, by a text that is the
+   *   same at every relay; "" = unknown. signal: ends the loop
    * @returns {AsyncGenerator<{ name: string, live: boolean, publisher?: string }>} */
-  async *announced(prefix, { publishers = false } = {}) {
-    const { reader, finish } = await this.#askAnnounced(prefix);
+  async *announced(prefix, { publishers = false, signal } = {}) {
+    const { reader, finish } = await this.#askAnnounced(prefix), cancel = () => reader.cancel();
+    signal?.addEventListener("abort", cancel);
     try {
+      if (signal?.aborted) return;
       await reader.message(); // ANNOUNCE_OK
       while (await reader.more()) {
         const m = await reader.message();
         yield { live: m.u8() !== 0, name: m.string(), ...(publishers && { publisher: firstHop(m) }) };
       }
+    } catch (err) {
+      if (!signal?.aborted) throw err;
     } finally {
+      signal?.removeEventListener("abort", cancel);
       finish();
       reader.cancel();
     }
@@ -357,21 +365,24 @@ export class Session {
 
   /** Reads a subscription's answers until the relay or we end it. */
   async #follow(reader, track) {
+    let first = null;
     try {
       while (await reader.more()) {
-        await reader.varint(); // START, END or DROP: the groups themselves tell
-        await reader.message();
+        const type = await reader.varint(), group = (await reader.message()).varint();
+        if (type === START) first = group;
+        if (type === END) track.groupEnd = group;
       }
-    } catch {
-      // Reset: the track is gone.
+      if (track.groupEnd === null) throw new Error("the relay has ended the subscription before the track");
+      track.expect(track.groupEnd - (first ?? track.groupEnd));
+    } catch (err) {
+      track.end(err);
     }
-    track.end();
   }
 
   /** Takes the relay's groups, and its SETUP. */
   async #acceptGroups() {
     await each(this.#transport.incomingUnidirectionalStreams, (stream) => this.#acceptGroup(new Reader(stream)));
-    for (const track of this.#tracks.values()) track.end();
+    for (const track of this.#tracks.values()) track.end(new Error("the session has ended"));
   }
 
   /** @param {Reader} reader */

@@ -336,9 +336,9 @@ export class Film extends EventTarget {
           resumes = false;
           this.#group(playing, link, group, track);
         }
-      } catch {
-        // not there yet, or no more
-        if (isRemote(rendition) && !over && !link.signal.aborted) this.#renditions.failed(performance.now(), rendition);
+      } catch (err) {
+        // not there yet, or no more; whether a track that broke off is gone, the next subscription shows
+        if (err?.name !== "BrokenTrackError" && isRemote(rendition) && !over && !link.signal.aborted) this.#renditions.failed(performance.now(), rendition);
       }
       await Promise.race([announced, new Promise((wake) => { setTimeout(wake, PAUSE); })]);
     }

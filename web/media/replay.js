@@ -157,12 +157,15 @@ export class Replay {
         const track = await session.subscribe(this.#path, name, { priority: 100 }), stop = () => { newest?.close(); track.close(); };
         if (signal.aborted) stop();
         signal.addEventListener("abort", stop);
-        for await (const group of track) {
-          const late = newest !== null && group.sequence < newest.sequence;
-          (late ? group : newest)?.close();
-          if (!late) this.#read(newest = group, take).catch(() => { if (group === newest) stop(); }); // additions would be missing
+        try {
+          for await (const group of track) {
+            const late = newest !== null && group.sequence < newest.sequence;
+            (late ? group : newest)?.close();
+            if (!late) this.#read(newest = group, take).catch(() => { if (group === newest) stop(); }); // additions would be missing
+          }
+        } finally {
+          signal.removeEventListener("abort", stop);
         }
-        signal.removeEventListener("abort", stop);
       } catch {
         // not there yet, or no more
       }

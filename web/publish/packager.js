@@ -56,6 +56,7 @@ export class Packager {
       if (before?.init === base64) continue;
       if (before) this.#retired.push(before);
       const count = ++this.#names[kind], name = count > 1 ? kind + count : kind;
+      // After an outage, a backlog of media would only delay what is live.
       const track = this.#broadcast.track(name, { timescale, priority: kind === "audio" ? 80 : 60, maxBytes: 0 });
       this.#tracks[kind] = { name, format, init: base64, track, group: null, began: 0, last: 0, step: 0, waiting: [] };
     }

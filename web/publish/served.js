@@ -1,9 +1,17 @@
 // The publisher's side of a subscription of moq-lite-05.
 
 import { Writer } from "../bytes.js";
+import { clock } from "../chooser/clock.js";
+import { indexFrom } from "../messages/search.js";
 
 /** The stream type of groups, answers to SUBSCRIBE, and codes of streams that are given up (sections 4, 8 and 13). */
 const GROUP = 0, START = 0, END = 1, CANCELLED = 1, EXPIRED = 0x34;
+
+/** How many groups of a subscription are sent at a time; the others wait. */
+const MAX_SENDING = 64;
+
+/** The wait before a stream is opened again, in milliseconds. Browsers fail where the relay allows no more for now. */
+const OPEN_RETRY = 20;
 
 /** Gives a request up. @param {WritableStream} writable */
 export function refuse(writable, code = CANCELLED) {
@@ -53,13 +61,15 @@ export class Served {
     const writer = writable.getWriter();
     this.#next = this.#wanted.start < 0 ? track.groups.at(-1)?.sequence ?? track.next : this.#wanted.start;
     this.#listen(reader);
-    let first = -1;
+    let first = -1, ended = false;
     for (;;) {
       const { next } = track.bell;
-      for (const group of track.groups) {
-        if (group.sequence < this.#next || group.sequence > this.#wanted.end) continue;
-        if (first < 0) writer.write(answer(START, first = group.sequence)).catch(() => {}); // #listen notices as well
+      for (let i = indexFrom(track.groups, this.#next); i < track.groups.length && this.#sending.size < MAX_SENDING; i++) {
+        const group = track.groups[i];
+        if (this.#left || group.sequence > this.#wanted.end) break;
         this.#next = group.sequence + 1;
+        if (this.#stale(group)) continue;
+        if (first < 0) writer.write(answer(START, first = group.sequence)).catch(() => {}); // #listen notices as well
         this.#send(group);
       }
       for (const [group, { over }] of this.#sending) {
@@ -67,10 +77,13 @@ export class Served {
         over.abort();
         track.bell.ring(); // it may wait for a frame
       }
-      if (this.#left || (track.over && this.#next >= track.next)) break;
+      if (!ended && !this.#left && track.over && this.#next >= track.next) {
+        ended = true;
+        writer.write(answer(END, track.next)).catch(() => {});
+      }
+      if (this.#left || (ended && this.#sending.size === 0)) break;
       await next;
     }
-    if (!this.#left) await writer.write(answer(END, track.next));
     await Promise.all([...this.#sending.values()].map(({ done }) => done));
     await writer.close();
   }
@@ -108,17 +121,25 @@ export class Served {
   /** @param {import("../broadcast.js").GroupWriter} group */
   #send(group) {
     const over = new AbortController();
-    const done = this.#copy(group, over.signal).catch(() => {}).then(() => { this.#sending.delete(group); });
+    const done = this.#copy(group, over.signal).catch(() => {}).then(() => {
+      this.#sending.delete(group);
+      this.#track.bell.ring(); // another group may be waiting
+    });
     this.#sending.set(group, { over, done });
   }
 
   /** @param {import("../broadcast.js").GroupWriter} group @param {AbortSignal} signal ends it */
   async #copy(group, signal) {
-    const { priority } = this.#track.info;
     // What is newest goes first, of what is most urgent.
-    const stream = await this.#transport.createUnidirectionalStream({ sendOrder: priority * 2 ** 32 + group.sequence });
-    const writer = stream.getWriter();
-    signal.addEventListener("abort", () => drop(writer, this.#left ? CANCELLED : EXPIRED));
+    const sendOrder = this.#track.info.priority * 2 ** 32 + group.sequence;
+    let stream = null;
+    while (!stream && !signal.aborted) {
+      stream = await this.#transport.createUnidirectionalStream({ sendOrder }).catch(() => clock.sleep(OPEN_RETRY, signal));
+    }
+    if (!stream) return;
+    const writer = stream.getWriter(), abort = () => drop(writer, this.#left ? CANCELLED : EXPIRED);
+    if (signal.aborted) return abort();
+    signal.addEventListener("abort", abort);
     await writer.write(new Writer().varint(GROUP).message((m) => m.varint(this.#id).varint(group.sequence)).done());
     await group.copy(writer, signal);
     if (!signal.aborted) await writer.close();

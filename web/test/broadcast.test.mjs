@@ -118,6 +118,30 @@ test("who comes back gets the group before, if it asks for that", async () => {
   assert.deepEqual((await Promise.all(relay.streams.map(groupOf))).map(([, sequence]) => sequence), [2, 3]);
 });
 
+test("a burst arrives whole, though streams are refused at times", async () => {
+  const { track, relay, broadcast } = published(), open = relay.createUnidirectionalStream.bind(relay);
+  let attempts = 0;
+  relay.createUnidirectionalStream = () => (++attempts % 50 === 0 ? Promise.reject(new Error("no credit")) : open());
+  const { reader } = relay.subscribe("room/alice", "data");
+  await calm();
+  for (let i = 0; i < 200; i++) track.write(String(i), 0);
+  broadcast.close();
+  while (await reader.more()) await reader.take(1);
+  const groups = (await Promise.all(relay.streams.map(groupOf))).sort((a, b) => a[1] - b[1]);
+  assert.deepEqual(groups, Array.from({ length: 200 }, (_, i) => [7, i, [[0, String(i)]]]));
+  assert.throws(() => track.write("late"), /closed/);
+});
+
+test("a track keeps its groups for maxAge, within maxBytes", (t) => {
+  let now = 0;
+  t.mock.method(performance, "now", () => now);
+  for (const [info, oldest] of [[{ maxAge: 1000 }, 9], [{ maxBytes: 55_000 }, 14], [{ maxBytes: 0 }, 18]]) {
+    const track = new Broadcast("a").track("data", info);
+    for (let i = 0; i < 20; i++, now += 100) track.write(new Uint8Array(10_000));
+    assert.deepEqual([track.groups[0].sequence, track.groups.length], [oldest, 20 - oldest]);
+  }
+});
+
 test("a group that does not get through is given up when it is too old", async () => {
   const { track, relay, write } = published(), open = relay.createUnidirectionalStream;
   let code = 0;

@@ -34,6 +34,11 @@ class FakeTransport {
     this.#groups.enqueue(new Blob([unhex(text)]).stream());
   }
 
+  /** Sends a stream of these chunks. */
+  stream(...chunks) {
+    this.#groups.enqueue(ReadableStream.from(chunks));
+  }
+
   /** Sends the beginning of a group. */
   open(text) {
     this.#groups.enqueue(new ReadableStream({ start: (c) => c.enqueue(unhex(text)) }));
@@ -111,13 +116,58 @@ test("to leave the loop is to unsubscribe", async () => {
   assert.equal((await subscription.reader.read()).done, true);
 });
 
-test("a slow page loses the oldest groups", async (t) => {
-  t.mock.method(performance, "now", () => 0); // on a busy machine they would also be dropped for their age
+/** Reads the sequences of a track's groups, and their frames. */
+async function sequencesOf(track, got = []) {
+  for await (const group of track) for await (const _ of group) got.push(group.sequence);
+  return got;
+}
+
+test("a slow page loses only the groups that are older than maxAge", async (t) => {
+  let now = 0;
+  t.mock.method(performance, "now", () => now);
+  const { transport, track, subscription } = await subscribed();
+  for (let sequence = 0; sequence < 60; sequence++) {
+    transport.group(groupOf(sequence, [now]));
+    await calm();
+    now += 20;
+  }
+  subscription.answer("000100" + "01013c").then(subscription.end); // START 0, END 60
+  assert.deepEqual(await sequencesOf(track), Array.from({ length: 50 }, (_, i) => 10 + i));
+  assert.equal(track.dropped, 10);
+});
+
+test("a slow page loses the oldest groups beyond 16 MiB", async (t) => {
+  t.mock.method(performance, "now", () => 0);
+  const { transport, track, subscription } = await subscribed();
+  for (let sequence = 0; sequence < 20; sequence++) {
+    transport.stream(unhex(groupOf(sequence, []) + "0080100000"), new Uint8Array(1 << 20));
+    await calm();
+  }
+  subscription.answer("000100" + "010114").then(subscription.end);
+  assert.deepEqual(await sequencesOf(track), Array.from({ length: 15 }, (_, i) => 5 + i));
+  assert.equal(track.dropped, 5);
+});
+
+test("a group that was read whole is not too old, however long the page then takes", async (t) => {
+  let now = 0;
+  t.mock.method(performance, "now", () => now);
   const { transport, track } = await subscribed();
-  for (let sequence = 0; sequence < 20; sequence++) transport.group("000200" + sequence.toString(16).padStart(2, "0"));
-  while (track.dropped < 12) await new Promise((done) => { setImmediate(done); });
-  const { value } = await track[Symbol.asyncIterator]().next();
-  assert.equal(value.sequence, 12);
+  transport.group(groupOf(0, [0]));
+  for await (const _ of (await track[Symbol.asyncIterator]().next()).value) {
+    transport.group(groupOf(1, [0]));
+    await calm();
+    now += 5000;
+  }
+});
+
+test("groups that arrive after the end of the track are read", async () => {
+  const { transport, track, subscription } = await subscribed();
+  const reading = sequencesOf(track);
+  await subscription.answer("000100" + "010102").then(subscription.end);
+  await calm();
+  transport.group(groupOf(0, [0]));
+  transport.group(groupOf(1, [0]));
+  assert.deepEqual(await reading, [0, 1]);
 });
 
 /** A group of the subscription 0, as the relay sends it, whose frames have these timestamps in milliseconds. */
@@ -175,14 +225,19 @@ test("a group that never ends holds nobody up once newer ones have come", async 
     now += 600;
   }
   await stuck;
-  assert.equal((await groups.next()).value.sequence, 3);
-  assert.equal(track.dropped, 2);
+  assert.equal((await groups.next()).value.sequence, 2);
+  assert.equal(track.dropped, 1);
 });
 
-test("the session's end ends its tracks", async () => {
-  const { transport, track } = await subscribed();
-  transport.end();
-  for await (const group of track) assert.fail(`group ${group.sequence}`);
+test("a track that breaks off throws, after the groups that have arrived", async () => {
+  for (const breakOff of [(s) => s.transport.end(), (s) => s.subscription.reset(new Error("reset")), (s) => s.subscription.end()]) {
+    const subscriber = await subscribed(), got = [];
+    subscriber.transport.group(groupOf(0, [0]));
+    await calm();
+    breakOff(subscriber);
+    await assert.rejects(sequencesOf(subscriber.track, got), { name: "BrokenTrackError" });
+    assert.deepEqual(got, [0]);
+  }
 });
 
 test("a track that is not there", async () => {

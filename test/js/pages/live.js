@@ -14,6 +14,10 @@ async function read(group) {
 }
 
 const session = await connect(query.url, { hashes: [query.hash], webSocket: "" });
-for await (const group of await session.subscribe(query.name, "data", { maxAge: 2000 })) {
-	read(group).catch(() => {}); // the relay gives up groups that are too old
+try {
+	for await (const group of await session.subscribe(query.name, "data", { maxAge: 2000 })) {
+		read(group).catch(() => {}); // the relay gives up groups that are too old
+	}
+} catch (err) {
+	if (err.name !== "BrokenTrackError") throw err; // tests stop the publisher first
 }
