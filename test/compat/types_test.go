@@ -132,6 +132,9 @@ func typeBreaks(t *testing.T, was, now string, modules []string) string {
 	// Parameters are compared both ways, or a class that a function takes could never get another method.
 	args := []string{"--strict", "--strictFunctionTypes", "false", "--noEmit"}
 	for _, module := range modules {
+		if files["was/"+module+".d.ts"] == nil { // it is new
+			continue
+		}
 		program := fmt.Sprintf("import * as was from './was/%s.js';\nimport * as now from './now/%[1]s.js';\n", module) +
 			"now satisfies typeof was;\ntype Keeps<Was extends Now, Now> = Was;\n"
 		for _, m := range regexp.MustCompile(`(?m)^export type (\w+) `).FindAllSubmatch(files["was/"+module+".d.ts"].Data, -1) {
@@ -152,7 +155,7 @@ func typeBreaks(t *testing.T, was, now string, modules []string) string {
 }
 
 // webModules are the entry points of the browser package.
-var webModules = []string{"moq", "chooser", "api", "moq-player", "broadcast", "moq-publisher"}
+var webModules = []string{"moq", "chooser", "api", "moq-player", "broadcast", "moq-publisher", "messages"}
 
 func checkExample(t *testing.T) {
 	t.Helper()
@@ -160,11 +163,15 @@ func checkExample(t *testing.T) {
 	if err != nil {
 		t.Fatal(err)
 	}
-	m := regexp.MustCompile("(?s)```js\n(.*?)```").FindSubmatch(readme)
-	if m == nil {
+	examples := regexp.MustCompile("(?s)```js\n(.*?)```").FindAllSubmatch(readme, -1)
+	if examples == nil {
 		t.Fatal("web/README.md has no example")
 	}
-	compiles(t, string(m[1]))
+	for i, example := range examples {
+		if program := string(example[1]); i == 0 || strings.Contains(program, "moqmesh/messages") {
+			compiles(t, program)
+		}
+	}
 }
 
 // compiles demands that a program in TypeScript compiles that has installed the package.

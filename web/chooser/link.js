@@ -69,7 +69,7 @@ export class Link {
 }
 
 /** @param {{ closeCode?: number, reason?: string }} info @returns {End} */
-function endOf({ closeCode, reason = "" }) {
+export function endOf({ closeCode, reason = "" }) {
   if (closeCode === UNAUTHORIZED) return { why: "refused" };
   if (closeCode !== FULL) return { why: "lost" };
   const retry = Number(/retry-ms=(\d+)/.exec(reason)?.[1] ?? 2000);

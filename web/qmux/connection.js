@@ -34,7 +34,7 @@ export async function dial(url, protocol, /** @type {AbortSignal | undefined} */
   signal?.addEventListener("abort", () => socket.close()); // the next one to this host would wait for it (RFC 6455, section 4.1)
   await new Promise((open, refused) => {
     socket.onopen = open;
-    socket.onclose = () => refused(new Error("the WebSocket was refused"));
+    socket.onclose = socket.onerror = () => refused(new Error("the WebSocket was refused")); // Node fires only the error
   });
   const connection = new Connection(socket, protocol);
   await connection.ready;
