@@ -4,6 +4,7 @@ import (
 	"context"
 
 	"github.com/moqmesh/moqmesh/control/internal/access"
+	"github.com/moqmesh/moqmesh/control/internal/params"
 	"github.com/moqmesh/moqmesh/control/internal/store"
 )
 
@@ -50,12 +51,20 @@ func (s accountAPI) addAccountKey(ctx context.Context, in *newAccountKeyRequest)
 type accountKeyList struct {
 	Body struct {
 		Keys []AccountKey `json:"keys" nullable:"false"`
+		Next string       `json:"next,omitempty" doc:"the parameter after for the next page; absent = this is the last"`
 	}
 }
 
-func (s accountAPI) listAccountKeys(ctx context.Context, in *accountPath) (*accountKeyList, error) {
+type accountKeyFilter struct {
+	Scope string `path:"scope" maxLength:"200"`
+	params.Paging
+}
+
+func (s accountAPI) listAccountKeys(ctx context.Context, in *accountKeyFilter) (*accountKeyList, error) {
 	all, err := s.store.AccountKeys(ctx, in.Scope)
 	out := new(accountKeyList)
+	cursor := func(k store.AccountKey) string { return params.ByAge(k.Created, k.ID) }
+	all, out.Body.Next = params.Page(in.Paging, all, cursor)
 	out.Body.Keys = make([]AccountKey, len(all))
 	for i, k := range all {
 		out.Body.Keys[i] = AccountKey{ID: k.ID, Name: k.Name, Created: k.Created}

@@ -22,9 +22,6 @@ type accountAPI struct {
 	mayTranscode bool // new accounts need no permission for it
 }
 
-// pageSize is the most entries a list returns; "after" continues behind the last one.
-const pageSize = 1000
-
 // Account is an account as operators see it.
 type Account = apitypes.Account
 
@@ -80,19 +77,17 @@ func (s accountAPI) addAccount(ctx context.Context, in *newAccount) (*madeAccoun
 // now returns the current time in the resolution that the store keeps.
 func now() time.Time { return time.Now().UTC().Truncate(time.Millisecond) }
 
-type page struct {
-	After string `query:"after" maxLength:"200" doc:"continue behind this id, the last on the previous page"`
-}
-
 type accountList struct {
 	Body struct {
 		Accounts []Account `json:"accounts" nullable:"false"`
+		Next     string    `json:"next,omitempty" doc:"the parameter after for the next page; absent = this is the last"`
 	}
 }
 
-func (s accountAPI) listAccounts(ctx context.Context, in *page) (*accountList, error) {
-	all, err := s.store.Accounts(ctx, in.After, pageSize)
+func (s accountAPI) listAccounts(ctx context.Context, in *params.Paging) (*accountList, error) {
+	all, err := s.store.Accounts(ctx, in.After, in.Lookahead())
 	out := new(accountList)
+	all, out.Body.Next = params.Cut(*in, all, func(a store.Account) string { return a.Scope })
 	out.Body.Accounts = make([]Account, len(all))
 	for i, a := range all {
 		out.Body.Accounts[i] = showAccount(a)

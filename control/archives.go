@@ -5,6 +5,7 @@ import (
 	"net/http"
 	"time"
 
+	"github.com/moqmesh/moqmesh/control/internal/params"
 	"github.com/moqmesh/moqmesh/internal/controlapi/apitypes"
 )
 
@@ -51,13 +52,14 @@ func (s recordingAPI) report(ctx context.Context, in *archiveReport) (*archiveOr
 type archiveList struct {
 	Body struct {
 		Archives []apitypes.Archive `json:"archives" nullable:"false"`
+		Next     string             `json:"next,omitempty" doc:"the parameter after for the next page; absent = this is the last"`
 	}
 }
 
-func (s recordingAPI) listArchives(ctx context.Context, _ *nothing) (*archiveList, error) {
+func (s recordingAPI) listArchives(ctx context.Context, in *params.Paging) (*archiveList, error) {
 	all, err := s.store.Inventory().Archives(ctx)
 	out := new(archiveList)
-	out.Body.Archives = append([]apitypes.Archive{}, all...)
+	out.Body.Archives, out.Body.Next = params.Page(*in, all, func(a apitypes.Archive) string { return a.ID })
 	return out, err
 }
 

@@ -5,6 +5,7 @@ import (
 	"cmp"
 	"context"
 	"encoding/json"
+	"fmt"
 	"io"
 	"log/slog"
 	"net/http"
@@ -13,6 +14,7 @@ import (
 	"strings"
 	"time"
 
+	"github.com/moqmesh/moqmesh/control/internal/params"
 	"github.com/moqmesh/moqmesh/control/internal/store"
 	"github.com/moqmesh/moqmesh/control/web"
 	"github.com/moqmesh/moqmesh/internal/controlapi/apitypes"
@@ -114,7 +116,7 @@ func details(body []byte) string {
 }
 
 type changesRequest struct {
-	After string    `query:"after" maxLength:"64" doc:"continue behind this id"`
+	params.Paging
 	Since time.Time `query:"since" doc:"begin at this time; default: the newest entries"`
 }
 
@@ -123,6 +125,7 @@ type Change = apitypes.Change
 
 type lines struct {
 	ContentType string `header:"Content-Type"`
+	Link        string `header:"Link" doc:"the next page, as rel=next; absent = this is the last. Its after is the id of the last line"`
 	Body        []byte
 }
 
@@ -130,9 +133,18 @@ type lines struct {
 const linesType = "application/x-ndjson"
 
 func (s auditTrail) changes(ctx context.Context, in *changesRequest) (*lines, error) {
-	all, err := s.store.Changes(ctx, in.After, in.Since, pageSize)
+	limit := in.Lookahead()
+	if in.After == "" && in.Since.IsZero() { // nothing follows the newest
+		limit = in.Size()
+	}
+	all, err := s.store.Changes(ctx, in.After, in.Since, limit)
 	if err != nil {
 		return nil, err
+	}
+	all, next := params.Cut(in.Paging, all, func(c store.Change) string { return c.ID })
+	link := ""
+	if next != "" { // JSON lines have no place for it
+		link = fmt.Sprintf(`<?after=%s&limit=%d>; rel="next"`, next, in.Size())
 	}
 	var b bytes.Buffer
 	out := json.NewEncoder(&b)
@@ -143,7 +155,7 @@ func (s auditTrail) changes(ctx context.Context, in *changesRequest) (*lines, er
 			return nil, err
 		}
 	}
-	return &lines{linesType, b.Bytes()}, nil
+	return &lines{linesType, link, b.Bytes()}, nil
 }
 
 // Changes implements [web.AuditDesk].

@@ -9,12 +9,11 @@ import (
 	"strings"
 	"time"
 
+	"github.com/moqmesh/moqmesh/control/internal/params"
 	"github.com/moqmesh/moqmesh/control/internal/tracker"
 	"github.com/moqmesh/moqmesh/internal/controlapi/apitypes"
 	"github.com/moqmesh/moqmesh/internal/fleet"
 )
-
-const copiesPerPage = 1000
 
 // copyCounter counts the copies of streams, from the sessions that agents report.
 type copyCounter struct {
@@ -69,7 +68,7 @@ func copiesOf(all []apitypes.StreamCopies, id string) apitypes.StreamCopies {
 
 type copiesQuery struct {
 	Stream string `query:"stream" maxLength:"200" doc:"list only the stream with this id"`
-	After  string `query:"after" maxLength:"200" doc:"the next of the previous page"`
+	params.Paging
 }
 
 type copiesDocument struct{ Body apitypes.Copies }
@@ -90,8 +89,6 @@ func (c *copyCounter) list(ctx context.Context, in *copiesQuery) (*copiesDocumen
 		v.Streams = []apitypes.StreamCopies{copiesOf(v.Streams, in.Stream)}
 	}
 	v.Streams = v.Streams[sort.Search(len(v.Streams), func(i int) bool { return v.Streams[i].Stream > in.After }):]
-	if len(v.Streams) > copiesPerPage {
-		v.Streams, v.Next = v.Streams[:copiesPerPage], v.Streams[copiesPerPage-1].Stream
-	}
+	v.Streams, v.Next = params.Cut(in.Paging, v.Streams, func(s apitypes.StreamCopies) string { return s.Stream })
 	return &copiesDocument{v}, nil
 }

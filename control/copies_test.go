@@ -6,6 +6,7 @@ import (
 	"testing/synctest"
 	"time"
 
+	"github.com/moqmesh/moqmesh/control/internal/params"
 	"github.com/moqmesh/moqmesh/internal/controlapi/apitypes"
 )
 
@@ -40,7 +41,7 @@ func TestCopies(t *testing.T) {
 
 func TestCopiesOfManyStreams(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
-		i, tokens := startStepped(t, fleetSettings(t)), make([]string, 5*copiesPerPage)
+		i, tokens := startStepped(t, fleetSettings(t)), make([]string, 5*params.MaxPage)
 		for n := range tokens {
 			tokens[n] = fmt.Sprintf("%016d.viewer", n)
 		}
@@ -48,7 +49,7 @@ func TestCopiesOfManyStreams(t *testing.T) {
 		seen, after := make(map[string]bool), ""
 		for range 5 {
 			v := i.copies("?after=" + after)
-			if after = v.Next; len(v.Streams) != copiesPerPage || v.Copies != len(tokens) {
+			if after = v.Next; len(v.Streams) != params.MaxPage || v.Copies != len(tokens) {
 				t.Fatalf("a page has %d streams, and counts %d copies", len(v.Streams), v.Copies)
 			}
 			for _, s := range v.Streams {

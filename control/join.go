@@ -12,6 +12,7 @@ import (
 
 	"github.com/moqmesh/moqmesh/control/internal/access"
 	"github.com/moqmesh/moqmesh/control/internal/agentdocs"
+	"github.com/moqmesh/moqmesh/control/internal/params"
 	"github.com/moqmesh/moqmesh/control/internal/store"
 	"github.com/moqmesh/moqmesh/control/internal/tracker"
 	"github.com/moqmesh/moqmesh/internal/controlapi/apitypes"
@@ -163,9 +164,10 @@ func (s joinAPI) current(ctx context.Context) ([]store.Member, error) {
 
 type memberList struct{ Body apitypes.MemberList }
 
-func (s joinAPI) list(ctx context.Context, _ *nothing) (*memberList, error) {
+func (s joinAPI) list(ctx context.Context, in *params.Paging) (*memberList, error) {
 	all, err := s.current(ctx)
-	out := apitypes.MemberList{Members: make([]apitypes.Member, len(all))}
+	all, next := params.Page(*in, all, func(m store.Member) string { return params.ByAge(m.Joined, m.ID) })
+	out := apitypes.MemberList{Members: make([]apitypes.Member, len(all)), Next: next}
 	for i, m := range all {
 		out.Members[i] = memberOf(m)
 		out.Members[i].Prices = m.Prices

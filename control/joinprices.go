@@ -1,12 +1,14 @@
 package control
 
 import (
+	"cmp"
 	"context"
 	"errors"
 	"maps"
 	"net/http"
 	"slices"
 
+	"github.com/moqmesh/moqmesh/control/internal/params"
 	"github.com/moqmesh/moqmesh/control/internal/store"
 	"github.com/moqmesh/moqmesh/internal/controlapi/apitypes"
 	"github.com/moqmesh/moqmesh/internal/fleet"
@@ -42,7 +44,7 @@ func (s joinAPI) checkPriceable(region string) error {
 
 type priceList struct{ Body apitypes.PriceList }
 
-func (s joinAPI) listPrices(ctx context.Context, _ *nothing) (*priceList, error) {
+func (s joinAPI) listPrices(ctx context.Context, in *params.Paging) (*priceList, error) {
 	file, err := s.pricedFile()
 	if err != nil {
 		return nil, err
@@ -63,12 +65,15 @@ func (s joinAPI) listPrices(ctx context.Context, _ *nothing) (*priceList, error)
 		}
 	}
 	slices.Sort(regions)
+	regions = slices.Compact(regions)
+	in.Limit = cmp.Or(in.Limit, len(regions)) // callers who do not page have always got all, which may be 3,000
+	regions, next := params.Page(*in, regions, func(id string) string { return id })
 	viewers, within, between := file.GeneralPrices()
 	out := apitypes.PriceList{
-		Currency: file.Currency, Regions: []apitypes.RegionPrices{},
+		Currency: file.Currency, Regions: []apitypes.RegionPrices{}, Next: next,
 		General: apitypes.Prices{BetweenRegions: &between, Viewers: &viewers, WithinRegion: &within},
 	}
-	for _, id := range slices.Compact(regions) {
+	for _, id := range regions {
 		out.Regions = append(out.Regions, apitypes.RegionPrices{Region: id, Prices: stated[id], Members: count[id], InFile: file.HasRegion(id)})
 	}
 	return &priceList{out}, nil

@@ -115,7 +115,8 @@ func (d desk) TestAlerts(ctx context.Context) error {
 func (d desk) Tokens(ctx context.Context, q web.Search) (_ []web.Token, more bool, err error) {
 	ctx, cancel := context.WithTimeout(ctx, storeTime)
 	defer cancel()
-	filter := tokenFilter{After: q.After}
+	var filter tokenFilter
+	filter.After = q.After
 	if strings.HasPrefix(q.Of, "st_") {
 		filter.Stream = q.Of
 	} else {
@@ -129,7 +130,7 @@ func (d desk) Tokens(ctx context.Context, q web.Search) (_ []web.Token, more boo
 	for i, t := range list.Body.Tokens {
 		all[i] = web.Token{ID: t.ID, Scope: t.Scope, Stream: t.Stream, Namespace: t.Namespace, Subject: t.Subject, Publisher: t.Publisher, Nodes: t.Nodes, Expires: t.Expires}
 	}
-	return all, len(all) == pageSize, nil
+	return all, list.Body.Next != "", nil
 }
 
 func (d desk) Cordon(ctx context.Context, node string, on bool) error {

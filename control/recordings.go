@@ -10,6 +10,7 @@ import (
 
 	"github.com/moqmesh/moqmesh/control/internal/agentdocs"
 	"github.com/moqmesh/moqmesh/control/internal/limits"
+	"github.com/moqmesh/moqmesh/control/internal/params"
 	"github.com/moqmesh/moqmesh/control/internal/store"
 	"github.com/moqmesh/moqmesh/internal/controlapi/apitypes"
 )
@@ -39,7 +40,7 @@ func (s recordingAPI) ownScope(ctx context.Context, kind, id string) (string, er
 type recordingFilter struct {
 	Scope  string `query:"scope" maxLength:"200" doc:"account to ask about, for operators; it may have been deleted"`
 	Stream string `query:"stream" maxLength:"200" doc:"only those of this stream, which may have been deleted"`
-	After  string `query:"after" maxLength:"200" doc:"next of the previous page"`
+	params.Paging
 }
 
 type recordingList struct{ Body apitypes.RecordingPage }
@@ -54,7 +55,7 @@ func (s recordingAPI) listRecordings(ctx context.Context, in *recordingFilter) (
 	if scope == "" {
 		return nil, problem(http.StatusBadRequest, "scope is missing: an operator names an account or a stream")
 	}
-	page, err := s.store.Inventory().Recordings(ctx, scope, in.Stream, in.After, pageSize)
+	page, err := s.store.Inventory().Recordings(ctx, scope, in.Stream, in.After, in.Size())
 	return &recordingList{page}, err
 }
 

@@ -4,6 +4,7 @@ import (
 	"context"
 
 	"github.com/moqmesh/moqmesh/control/internal/access"
+	"github.com/moqmesh/moqmesh/control/internal/params"
 	"github.com/moqmesh/moqmesh/control/internal/store"
 	"github.com/moqmesh/moqmesh/internal/controlapi/apitypes"
 )
@@ -58,15 +59,23 @@ func (s streamAPI) addStreamKey(ctx context.Context, in *newStreamKey) (*madeStr
 type streamKeyList struct {
 	Body struct {
 		Keys []StreamKey `json:"keys" nullable:"false"`
+		Next string      `json:"next,omitempty" doc:"the parameter after for the next page; absent = this is the last"`
 	}
 }
 
-func (s streamAPI) listStreamKeys(ctx context.Context, in *streamPath) (*streamKeyList, error) {
+type streamKeyFilter struct {
+	ID string `path:"id" maxLength:"200"`
+	params.Paging
+}
+
+func (s streamAPI) listStreamKeys(ctx context.Context, in *streamKeyFilter) (*streamKeyList, error) {
 	if _, err := ownStream(ctx, s.store, in.ID); err != nil {
 		return nil, err
 	}
 	all, err := s.store.StreamKeys(ctx, in.ID)
 	out := new(streamKeyList)
+	cursor := func(k store.StreamKey) string { return params.ByAge(k.Created, k.ID) }
+	all, out.Body.Next = params.Page(in.Paging, all, cursor)
 	out.Body.Keys = make([]StreamKey, len(all))
 	for i, k := range all {
 		out.Body.Keys[i] = StreamKey{ID: k.ID, Name: k.Name, Created: k.Created}

@@ -53,12 +53,11 @@ func (d *streamDesk) OriginRegions() []string {
 // Setup returns nil if there is no such stream.
 func (d *streamDesk) Setup(ctx context.Context, id string) (*accountuse.Setup, error) {
 	return d.setups.get(ctx, id, func(ctx context.Context, _ time.Time) (*accountuse.Setup, error) {
-		path := &streamPath{id}
-		stream, err := d.streams.oneStream(ctx, path)
+		stream, err := d.streams.oneStream(ctx, &streamPath{id})
 		if err != nil {
 			return nil, unlessMissing(err)
 		}
-		keys, err := d.streams.listStreamKeys(ctx, path)
+		keys, err := d.streams.listStreamKeys(ctx, &streamKeyFilter{ID: id})
 		if err != nil {
 			return nil, err
 		}

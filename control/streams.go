@@ -163,17 +163,22 @@ func (s streamAPI) checkRegion(id string) error {
 type streamList struct {
 	Body struct {
 		Streams []Stream `json:"streams" nullable:"false"`
+		Next    string   `json:"next,omitempty" doc:"the parameter after for the next page; absent = this is the last"`
 	}
 }
 
 type streamFilter struct {
-	Scope string `query:"scope" maxLength:"200" doc:"account to ask about, for operators; default: all"`
-	After string `query:"after" maxLength:"200" doc:"continue behind this id, the last on the previous page"`
+	Scope     string `query:"scope" maxLength:"200" doc:"account to ask about, for operators; default: all"`
+	Namespace string `query:"namespace" maxLength:"1024" doc:"only streams with this name"`
+	Prefix    string `query:"prefix" maxLength:"1024" doc:"only streams whose name begins with this text"`
+	params.Paging
 }
 
 func (s streamAPI) listStreams(ctx context.Context, in *streamFilter) (*streamList, error) {
-	all, err := s.store.Streams(ctx, cmp.Or(callerOf(ctx).scope, in.Scope), in.After, pageSize)
+	only := store.StreamFilter{Scope: cmp.Or(callerOf(ctx).scope, in.Scope), Namespace: in.Namespace, Prefix: in.Prefix}
+	all, err := s.store.FindStreams(ctx, only, in.After, in.Lookahead())
 	out := new(streamList)
+	all, out.Body.Next = params.Cut(in.Paging, all, func(v store.Stream) string { return v.ID })
 	out.Body.Streams = make([]Stream, len(all))
 	directories := make(map[string]services.Directory) // by region
 	for i, v := range all {

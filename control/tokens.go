@@ -10,6 +10,7 @@ import (
 	"github.com/moqmesh/moqmesh/control/internal/access"
 	"github.com/moqmesh/moqmesh/control/internal/agentdocs"
 	"github.com/moqmesh/moqmesh/control/internal/limits"
+	"github.com/moqmesh/moqmesh/control/internal/params"
 	"github.com/moqmesh/moqmesh/control/internal/store"
 	"github.com/moqmesh/moqmesh/control/internal/tracker"
 	"github.com/moqmesh/moqmesh/control/selection"
@@ -158,12 +159,13 @@ type Token = apitypes.Token
 type tokenFilter struct {
 	Scope  string `query:"scope" maxLength:"200" doc:"account to ask about, for operators"`
 	Stream string `query:"stream" maxLength:"200"`
-	After  string `query:"after" maxLength:"200" doc:"continue behind this id, the last on the previous page"`
+	params.Paging
 }
 
 type tokenList struct {
 	Body struct {
 		Tokens []Token `json:"tokens" nullable:"false"`
+		Next   string  `json:"next,omitempty" doc:"the parameter after for the next page; absent = this is the last"`
 	}
 }
 
@@ -172,8 +174,9 @@ func (s tokenAPI) listTokens(ctx context.Context, in *tokenFilter) (*tokenList, 
 	if own := callerOf(ctx).scope; own != "" {
 		scope = own
 	}
-	all, err := s.store.Tokens(ctx, now(), scope, in.Stream, in.After, pageSize)
+	all, err := s.store.Tokens(ctx, now(), scope, in.Stream, in.After, in.Lookahead())
 	out := new(tokenList)
+	all, out.Body.Next = params.Cut(in.Paging, all, func(t store.Token) string { return t.ID })
 	out.Body.Tokens = make([]Token, len(all))
 	names := s.docs.Snapshot().Namespaces()
 	for i, t := range all {

@@ -12,6 +12,7 @@ import (
 	"net/url"
 
 	"github.com/moqmesh/moqmesh/control/internal/access"
+	"github.com/moqmesh/moqmesh/control/internal/params"
 	"github.com/moqmesh/moqmesh/control/internal/store"
 	"github.com/moqmesh/moqmesh/control/internal/webhook"
 	"github.com/moqmesh/moqmesh/internal/controlapi/apitypes"
@@ -101,6 +102,7 @@ func (s webhookAPI) addWebhook(ctx context.Context, in *webhookRequest) (*madeWe
 
 type webhookFilter struct {
 	Scope string `query:"scope" maxLength:"200" doc:"account to ask about, for operators"`
+	params.Paging
 }
 
 type listedWebhooks struct{ Body apitypes.WebhookList }
@@ -111,7 +113,8 @@ func (s webhookAPI) listWebhooks(ctx context.Context, in *webhookFilter) (*liste
 		return nil, err
 	}
 	all, err := s.store.Webhooks().Of(ctx, scope)
-	out := apitypes.WebhookList{Webhooks: make([]apitypes.AccountWebhook, len(all))}
+	all, next := params.Page(in.Paging, all, func(h webhook.Hook) string { return params.ByAge(h.Created, h.ID) })
+	out := apitypes.WebhookList{Webhooks: make([]apitypes.AccountWebhook, len(all)), Next: next}
 	for i, h := range all {
 		out.Webhooks[i] = showWebhook(h)
 	}

@@ -6,6 +6,7 @@ import (
 	"fmt"
 	"net/http"
 	"net/url"
+	"slices"
 	"strings"
 
 	"github.com/moqmesh/moqmesh/internal/controlapi/apitypes"
@@ -26,25 +27,6 @@ func (a *Client) Send(ctx context.Context, method, path string, sent any) ([]byt
 	return a.Change(ctx, method, path, sent, nil)
 }
 
-// pages reads a whole list of the API, page by page. next returns the entries of a page and the id of the last.
-func pages[T any](ctx context.Context, a *Client, path string, q url.Values, field string, id func(T) string) (all []T, err error) {
-	for {
-		var page map[string]json.RawMessage
-		if _, err := a.Ask(ctx, http.MethodGet, path+"?"+q.Encode(), "", &page); err != nil {
-			return nil, err
-		}
-		var some []T
-		if err := json.Unmarshal(page[field], &some); err != nil {
-			return nil, fmt.Errorf("read the answer of %s: %w", a.Base.Host, err)
-		}
-		if len(some) == 0 {
-			return all, nil
-		}
-		all = append(all, some...)
-		q.Set("after", id(some[len(some)-1]))
-	}
-}
-
 // Accounts returns all accounts.
 func (a *Client) Accounts(ctx context.Context) ([]Account, error) {
 	return pages(ctx, a, "/v1/accounts", url.Values{}, "accounts", func(v Account) string { return v.Scope })
@@ -52,7 +34,17 @@ func (a *Client) Accounts(ctx context.Context) ([]Account, error) {
 
 // Streams returns the streams of a scope; "" = all that the key gives access to.
 func (a *Client) Streams(ctx context.Context, scope string) ([]Stream, error) {
-	q := url.Values{}
+	return a.streams(ctx, scope, url.Values{})
+}
+
+// StreamsNamed is Streams for those with a namespace.
+func (a *Client) StreamsNamed(ctx context.Context, scope, namespace string) ([]Stream, error) {
+	all, err := a.streams(ctx, scope, url.Values{"namespace": {namespace}})
+	other := func(v Stream) bool { return v.Namespace != namespace } // releases up to 0.4.0 ignore the filter
+	return slices.DeleteFunc(all, other), err
+}
+
+func (a *Client) streams(ctx context.Context, scope string, q url.Values) ([]Stream, error) {
 	if scope != "" {
 		q.Set("scope", scope)
 	}
@@ -110,11 +102,9 @@ func (a *Client) Copies(ctx context.Context) (v apitypes.Copies, err error) {
 	return v, err
 }
 
-// Tokens returns one page of the valid tokens that match a query, and the answer as it came.
-func (a *Client) Tokens(ctx context.Context, q url.Values) ([]Token, []byte, error) {
-	var v struct{ Tokens []Token }
-	doc, err := a.Ask(ctx, http.MethodGet, "/v1/tokens?"+q.Encode(), "", &v)
-	return v.Tokens, doc, err
+// Tokens returns one page of the valid tokens that match a query, its next, and the answer as it came.
+func (a *Client) Tokens(ctx context.Context, q url.Values) (some []Token, next string, doc []byte, err error) {
+	return page(ctx, a, "/v1/tokens", q, "tokens", func(v Token) string { return v.ID })
 }
 
 // ScopesOf returns the scopes of the accounts with a name.

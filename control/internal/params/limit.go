@@ -1,5 +1,5 @@
-// Package params has the parts of requests that several calls of the control API share: limits that can be set, removed or left
-// as they are.
+// Package params has the parts of requests that several calls of the control API share: the paging of lists, and
+// limits that can be set, removed or left as they are.
 package params
 
 import (

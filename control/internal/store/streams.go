@@ -4,7 +4,9 @@ import (
 	"context"
 	"database/sql"
 	"errors"
+	"fmt"
 	"time"
+	"unicode/utf8"
 
 	"github.com/moqmesh/moqmesh/control/internal/ownership"
 	"github.com/moqmesh/moqmesh/internal/controlapi/apitypes"
@@ -119,9 +121,28 @@ func stream(ctx context.Context, q querier, id string) (Stream, error) {
 
 // Streams returns up to limit streams ordered by id, starting behind after. An empty scope means all.
 func (s streamTables) Streams(ctx context.Context, scope, after string, limit int) ([]Stream, error) {
+	return s.FindStreams(ctx, StreamFilter{Scope: scope}, after, limit)
+}
+
+// StreamFilter selects streams. An empty field matches all.
+type StreamFilter struct {
+	Scope     string
+	Namespace string
+	Prefix    string // of the namespace
+}
+
+// FindStreams returns up to limit streams that match a filter, ordered by id, starting behind after.
+func (s streamTables) FindStreams(ctx context.Context, f StreamFilter, after string, limit int) ([]Stream, error) {
 	where, args := ``, []any{after, limit}
-	if scope != "" {
-		where, args = ` AND scope = $3`, append(args, scope)
+	beginning := `SUBSTR(namespace, 1, $3)` // LIKE would take % and _ for wildcards
+	if f.Prefix != "" {
+		args = append(args, utf8.RuneCountInString(f.Prefix))
+	}
+	for _, only := range [][2]string{{"scope", f.Scope}, {"namespace", f.Namespace}, {beginning, f.Prefix}} {
+		if only[1] != "" {
+			args = append(args, only[1])
+			where += fmt.Sprintf(` AND %s = $%d`, only[0], len(args))
+		}
 	}
 	all, err := list(ctx, s.read, scanStream, `SELECT `+streamColumns+` FROM streams WHERE id > $1`+where+` ORDER BY id LIMIT $2`, args...)
 	return all, explain("list streams", err)

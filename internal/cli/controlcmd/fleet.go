@@ -2,6 +2,7 @@ package controlcmd
 
 import (
 	"context"
+	"fmt"
 	"io"
 	"net/url"
 
@@ -56,9 +57,12 @@ func fleetTokensMain(ctx context.Context, args []string, std cli.Streams) int {
 		if err := api.ResolveScope(ctx, q); err != nil {
 			return err
 		}
-		tokens, doc, err := api.Tokens(ctx, q)
+		tokens, next, doc, err := api.Tokens(ctx, q)
 		if err != nil || c.json {
 			return c.dump(std.Out, doc, err)
+		}
+		if next != "" {
+			_, _ = fmt.Fprintf(std.Err, "This is not the whole list: continue with --after %q\n", next) // only a hint
 		}
 		return printTokens(std.Out, tokens)
 	})

@@ -73,35 +73,38 @@ func (c *streamCommand) idOf(ctx context.Context, api *controlapi.Client, stream
 
 // find returns the stream with a namespace.
 func (c *streamCommand) find(ctx context.Context, api *controlapi.Client, namespace string) (v controlapi.Stream, err error) {
-	all, err := c.list(ctx, api)
+	scope, err := c.scopeOrAll(ctx, api)
 	if err != nil {
 		return v, err
 	}
-	found := 0
-	for _, s := range all {
-		if s.Namespace == namespace {
-			v, found = s, found+1
-		}
+	found, err := api.StreamsNamed(ctx, scope, namespace)
+	if err != nil {
+		return v, err
 	}
-	switch found {
+	switch len(found) {
 	case 0:
 		return v, controlapi.Problem{Status: http.StatusNotFound, Detail: fmt.Sprintf("no stream has the namespace %q", namespace)}
 	case 1:
-		return v, nil
+		return found[0], nil
 	}
-	return v, c.flags.UsageErrorf("%d accounts have a stream %q: add --account", found, namespace)
+	return v, c.flags.UsageErrorf("%d accounts have a stream %q: add --account", len(found), namespace)
 }
 
 // list returns the streams of the account, or of all.
 func (c *streamCommand) list(ctx context.Context, api *controlapi.Client) ([]controlapi.Stream, error) {
-	if c.account == "" {
-		return api.Streams(ctx, "")
-	}
-	scope, err := api.ScopeOf(ctx, c.account)
+	scope, err := c.scopeOrAll(ctx, api)
 	if err != nil {
 		return nil, err
 	}
 	return api.Streams(ctx, scope)
+}
+
+// scopeOrAll returns the scope of the account; "" = none was named.
+func (c *streamCommand) scopeOrAll(ctx context.Context, api *controlapi.Client) (string, error) {
+	if c.account == "" {
+		return "", nil
+	}
+	return api.ScopeOf(ctx, c.account)
 }
 
 func streamListMain(ctx context.Context, args []string, std cli.Streams) int {

@@ -40,6 +40,7 @@ type Member struct {
 // MemberList has the members in the order in which they joined.
 type MemberList struct {
 	Members []Member `json:"members" nullable:"false"`
+	Next    string   `json:"next,omitempty" doc:"the parameter after for the next page; absent = this is the last"`
 }
 
 // Membership is what a member is told about itself.

@@ -12,6 +12,7 @@ type PriceList struct {
 	Currency string         `json:"currency" doc:"ISO 4217 code, from the fleet file"`
 	General  Prices         `json:"general" doc:"the prices of the fleet file that apply where a region states none"`
 	Regions  []RegionPrices `json:"regions" nullable:"false" doc:"the regions that members have created, and all with stated prices, by id"`
+	Next     string         `json:"next,omitempty" doc:"the parameter after for the next page; absent = this is the last"`
 }
 
 // RegionPrices is a region in a PriceList.

@@ -31,6 +31,7 @@ type NewWebhook struct {
 // WebhookList is the answer to GET /v1/webhooks.
 type WebhookList struct {
 	Webhooks []AccountWebhook `json:"webhooks" nullable:"false"`
+	Next     string           `json:"next,omitempty" doc:"the parameter after for the next page; absent = this is the last"`
 }
 
 // The types of events.
