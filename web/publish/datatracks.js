@@ -1,8 +1,11 @@
 // The event timeline and the data tracks of a publisher. A page can ask for them at any time; they are part of every
 // broadcast from then on. To the page, times are in seconds.
 
-import { API_EVENTS, EVENT_TYPE, EVENTS, isName, MAX_DATA_TRACKS } from "../media/records.js";
+import { API_EVENTS, EVENT_TYPE, EVENTS, isName } from "../media/records.js";
 import { EventWriter, MessageWriter, TRACK_INFO } from "./datawriters.js";
+
+/** Tracks of messages in a broadcast. */
+const MAX_TRACKS = 16;
 
 /** Names that the publisher or an archive gives to tracks of its own. */
 const RESERVED = /^(catalog|catalog\.json|timeline\.json|scte35|(video|audio)\d*|.*\.(timeline|recorded))$/;
@@ -28,7 +31,7 @@ const RESERVED = /^(catalog|catalog\.json|timeline\.json|scte35|(video|audio)\d*
 
 export class DataTracks {
   #carrier = /** @type {Carrier | null} */ (null);
-  #writers = /** @type {Map<string, EventWriter | MessageWriter | null>} */ (new Map()); // by name; null = not on the air
+  #writers = /** @type {Map<string, EventWriter | MessageWriter | null>} */ (new Map()); // null = not on the air
 
   /** Begins or ends a broadcast. @param {Carrier | null} carrier */
   set carrier(carrier) {
@@ -61,9 +64,8 @@ export class DataTracks {
       throw new TypeError("The name of a data track is 1 to 64 bytes of text, and not that of another kind of track");
     }
     if (!this.#writers.has(name)) {
-      const most = MAX_DATA_TRACKS - 2; // which leaves room for both kinds of events
-      const others = [...this.#writers.keys()].filter((other) => other !== EVENTS);
-      if (others.length >= most) throw new DOMException(`There are ${most} data tracks already`, "QuotaExceededError");
+      const full = this.#writers.size - Number(this.#writers.has(EVENTS)) >= MAX_TRACKS;
+      if (full) throw new DOMException(`There are ${MAX_TRACKS} data tracks already`, "QuotaExceededError");
       this.#open(name);
     }
     return {

@@ -115,7 +115,7 @@ function copyOf(data) {
   throw new TypeError("A message is a string, an ArrayBuffer or a view of one");
 }
 
-/** The first object of a group has all records that still apply, and each further one a new record (MSF, section 8.3). */
+/** The first object of a group has all records that still apply, and each further one a new one (MSF, 8.3). */
 export class EventWriter {
   #groups;
   #limiter = new Limiter(EVENT_RATE);

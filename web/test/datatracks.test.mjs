@@ -5,7 +5,9 @@ import { EVENT_TYPE } from "../media/records.js";
 import { DataTracks } from "../publish/datatracks.js";
 import { Packager } from "../publish/packager.js";
 
-const VIDEO = { kind: "video", codec: "avc1.42c01e", timescale: 90_000, description: new Uint8Array(8), width: 16, height: 16 };
+const VIDEO = {
+  kind: "video", codec: "avc1.42c01e", timescale: 90_000, description: new Uint8Array(8), width: 16, height: 16,
+};
 
 /** Puts data tracks on the air. groups has all that is written, by track. */
 function onAir(data = new DataTracks()) {
@@ -41,7 +43,10 @@ test("tracks are listed in both catalogs, of this broadcast and of the next", ()
     assert.deepEqual(newest("catalog.json").dataTracks, { bids: {}, events: { eventType: EVENT_TYPE } });
     assert.deepEqual(newest("catalog").tracks.slice(1), [
       { name: "bids", packaging: "data", isLive: true, depends: ["video"] },
-      { name: "events", packaging: "eventtimeline", isLive: true, depends: ["video"], eventType: EVENT_TYPE, mimeType: "application/json" },
+      {
+        name: "events", packaging: "eventtimeline", isLive: true, depends: ["video"], eventType: EVENT_TYPE,
+        mimeType: "application/json",
+      },
     ]);
   }
 });
@@ -79,7 +84,8 @@ test("what is invalid or too large is refused, and nothing of it is sent", () =>
   for (const [fields, name] of [
     [{ type: "" }, "TypeError"], [{ id: "x".repeat(65) }, "TypeError"], [{ type: "a\r\n" }, "TypeError"],
     [{ value: () => {} }, "TypeError"], [{ value: "é".repeat(2048) }, "RangeError"], [{ mediaTime: NaN }, "RangeError"],
-    [{ mediaTime: -1 }, "RangeError"], [{ mediaTime: 3602 }, "RangeError"], [{ duration: 86_401 }, "RangeError"],
+    [{ mediaTime: -1 }, "RangeError"], [{ mediaTime: 3602 }, "RangeError"],
+    [{ duration: 86_401 }, "RangeError"],
   ]) assert.throws(() => events.send({ type: "t", ...fields }), { name }, JSON.stringify(fields));
   assert.throws(() => bids.send({ amount: 1 }), TypeError);
   assert.throws(() => bids.send(new ArrayBuffer(65_537)), RangeError);
@@ -87,7 +93,8 @@ test("what is invalid or too large is refused, and nothing of it is sent", () =>
   for (const name of ["", "video", "audio2", "catalog.json", "events", "events.api", "bids.timeline"]) {
     assert.throws(() => data.messages(name), TypeError, name);
   }
-  assert.throws(() => { for (let i = 0; i < 30; i++) data.messages(`t${i}`); }, { name: "QuotaExceededError" });
+  for (let i = 1; i < 16; i++) data.messages(`t${i}`);
+  assert.throws(() => data.messages("one more"), { name: "QuotaExceededError" });
 });
 
 test("rates and the events that have not ended are limited", () => {
