@@ -7,6 +7,7 @@
 // It behaves like a media element, and can seek where an archive records the broadcast. docs/reference/embedding.md lists its attributes, properties and events.
 
 import { Captions } from "./captions/captions.js";
+import { clock } from "./chooser/clock.js";
 import { adoptProperties, BaseElement, define, reflect } from "./element.js";
 import { audioLabels } from "./media/metadata.js";
 import { Awake } from "./player/awake.js";
@@ -18,6 +19,7 @@ import { decodes, Screen } from "./player/screen.js";
 import { Seat } from "./player/seat.js";
 import { videoLabels } from "./player/settings.js";
 import { isError, isPlaying, stateOf } from "./player/state.js";
+import { Timed } from "./player/timed.js";
 import { fill, WORDS } from "./player/words.js";
 import { Connection } from "./qmux/connection.js";
 
@@ -45,6 +47,7 @@ export class MoqPlayer extends BaseElement {
   #hls = /** @type {NativeHLS | null} */ (null); // plays in place of the screen, which is closed then
   #failing = /** @type {number | null} */ (null); // since when nothing answers
   #captions = new Captions();
+  #timed = new Timed(clock);
   #awake = new Awake();
   #over = new AbortController();
   #stale = false;
@@ -75,6 +78,12 @@ export class MoqPlayer extends BaseElement {
     const seat = this.#seat = this.#makeSeat();
     this.#name = "";
     screen.captioned = () => this.#showCaptions();
+    screen.presented = (pts) => {
+      this.#tell("frame");
+      if (screen === this.#screen) this.#timed.shown(pts);
+    };
+    screen.rewind.moved = (played) => this.#timed.moved(played);
+    this.#timed.stage = screen;
     screen.rewind.paused = this.#paused;
     screen.rewind.seek(this.#start);
     screen.film.audioTrack = this.#audioTrack;
@@ -104,7 +113,7 @@ export class MoqPlayer extends BaseElement {
     this.#closePrevious();
     if (this.#hls) this.#hls.close();
     else this.#screen?.close();
-    this.#hls = null;
+    this.#hls = this.#timed.stage = null;
     this.#awake.wanted = false;
   }
 
@@ -298,6 +307,25 @@ export class MoqPlayer extends BaseElement {
   /** The captions, as a media element lists them. Set a track's mode to "showing" to switch it on. @returns {TextTrackList} */
   get textTracks() { return this.#captions.textTracks; }
 
+  /** The timestamp of the frame on screen, in seconds on the publisher's clock; without video, that of the audio.
+   * null = there is none, or HLS plays. The event frame tells of each frame. */
+  get mediaTime() {
+    const time = this.#hls || this.#over.signal.aborted ? null : this.#screen?.mediaTime ?? null;
+    return time === null ? null : time / 1000;
+  }
+
+  /** The timed events of the broadcast. The result sends "event" for each when its frame is shown, and "gap" where some
+   * may be missing. @returns {import("./player/timed.js").TimedTrack} */
+  timedEvents() {
+    return this.#timed.subscribe(null);
+  }
+
+  /** A track of messages. The result sends "message" for each when its frame is shown, and "gap" where some may be missing.
+   * @param {string} name @returns {import("./player/timed.js").TimedTrack} */
+  dataTrack(name) {
+    return this.#timed.subscribe(String(name));
+  }
+
   /** The relays to choose from, as the API lists them. */
   get relays() {
     return this.#seat?.relays ?? [];
@@ -434,6 +462,7 @@ export class MoqPlayer extends BaseElement {
     this.#seat.close();
     this.#closePrevious();
     this.#screen.close();
+    this.#timed.fallBack();
     this.#hls = new NativeHLS(this.#controls, this.hls, () => this.#refresh());
     this.#failing = null;
     this.#setVolume();

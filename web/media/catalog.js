@@ -3,6 +3,7 @@
 import { bestFirst } from "../abr/ladder.js";
 import { declaredChannels } from "../captions/channels.js";
 import { displayOf } from "./metadata.js";
+import { listedTracks } from "./records.js";
 
 /** One quality of the pictures or the sound.
  * @typedef {object} Rendition
@@ -33,7 +34,8 @@ import { displayOf } from "./metadata.js";
 const MOST = 64, LONGEST = 10_000;
 
 /** What can be played of a catalog, the best pictures first.
- * @param {any} catalog @returns {{ video: Rendition[], audio: Rendition[], wall: number | null, run?: string }} wall: the time of
+ * @param {any} catalog @returns {{ video: Rendition[], audio: Rendition[], wall: number | null, run?: string,
+ *   dataTracks?: import("./records.js").ListedTrack[] }} wall: the time of
  *   timestamp 0, in milliseconds since 1970; run: the id under which an archive records it */
 export function read(catalog) {
   const video = list("video", catalog.video), audio = list("audio", catalog.audio);
@@ -41,7 +43,10 @@ export function read(catalog) {
   const turns = Math.round(catalog.video?.rotation / 90) || 0;
   for (const r of video) Object.assign(r, { rotation: (turns & 3) * 90, flip: catalog.video.flip === true });
   const { wall, timescale } = catalog.clock ?? {}, zero = Date.UTC(2020, 0, 1) + (wall / timescale) * 1000;
-  return { video, audio, wall: Number.isFinite(zero) ? zero : null, ...(typeof catalog.run === "string" && { run: catalog.run }) };
+  return {
+    video, audio, wall: Number.isFinite(zero) ? zero : null, ...(typeof catalog.run === "string" && { run: catalog.run }),
+    ...(catalog.dataTracks && { dataTracks: listedTracks(catalog.dataTracks) }),
+  };
 }
 
 /** Milliseconds for which a catalog that was overtaken can still arrive. A lower number after that is another publisher's. */

@@ -44,6 +44,7 @@ export class Film extends EventTarget {
   #session = /** @type {import("../moq.js").Session | null} */ (null);
   #broadcast = "";
   #publisher = ""; // "" = unknown
+  #renewals = 0; // how often a publisher was forgotten
   #arrival = new Bell(); // rings when the broadcast is announced
   #renditions = new Renditions();
   #rule = new AdaptiveBitrate();
@@ -130,6 +131,22 @@ export class Film extends EventTarget {
     return this.#renditions.source.run ?? "";
   }
 
+  /** The newest catalog of the broadcast. */
+  get catalog() {
+    return this.#renditions.source;
+  }
+
+  /** A text that changes whenever the timestamps may begin anew; "" = no publisher has described its tracks. */
+  get source() {
+    const { video, audio } = this.catalog;
+    return video.length + audio.length > 0 ? `${this.#renewals} ${this.run}` : "";
+  }
+
+  /** The newest session, and the path of the broadcast in it; null = there has been none. */
+  get connection() {
+    return this.#session && { session: this.#session, path: this.#broadcast };
+  }
+
   /** The timestamp of the newest frame, in milliseconds; null: nothing comes. */
   get edge() {
     return this.flows ? this.#stamp : null;
@@ -210,6 +227,7 @@ export class Film extends EventTarget {
 
   /** Forgets the publisher. */
   #renew() {
+    this.#renewals++;
     this.#leave(() => false);
     this.#renditions.source = { video: [], audio: [], wall: null };
     this.#renditions.rejected.clear();

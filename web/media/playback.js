@@ -67,6 +67,10 @@ export class Playback {
     return this.#since === null ? this.#at : this.#at + this.#options.clock.now() - this.#since;
   }
 
+  get replay() {
+    return this.#replay;
+  }
+
   get running() {
     return this.#since !== null;
   }

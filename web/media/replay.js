@@ -11,6 +11,12 @@ const PAUSE = 500;
 /** The longest such pause for timeline.json, which older archives do not have. */
 const LONG_PAUSE = 60_000;
 
+/** The longest such pause for the timeline of a data track, which the catalog does not list yet. */
+const DATA_PAUSE = 2000;
+
+/** Timelines of data tracks that are followed. */
+const MAX_INDEXES = 128;
+
 /** Recorded tracks that are read. Each change of format adds one. */
 const MOST = 1024;
 
@@ -23,7 +29,11 @@ const MOST = 1024;
  * @property {number} start
  * @property {number} end Infinity until it has ended */
 
+/** The timeline of a data track. absent: the archive has refused it. @typedef {{ timeline: Timeline, absent: boolean }} DataIndex */
+
 export class Replay {
+  /** What the publisher's newest catalog says. @type {import("./catalogs.js").Catalog} */
+  catalog = { video: [], audio: [], wall: null };
   /** The best pictures first. @type {RecordedTrack[]} */
   tracks = [];
   /** Whether the run is over. */
@@ -34,6 +44,7 @@ export class Replay {
   #connection = /** @type {Connection | null} */ (null);
   #over = new AbortController(); // of the connection
   #timelines = /** @type {Map<string, Timeline>} */ (new Map());
+  #indexes = /** @type {Map<string, DataIndex>} */ (new Map()); // by data track
   #awaited = /** @type {Set<object>} */ (new Set()); // groups of which frames are due
   #run;
   #clock;
@@ -60,6 +71,7 @@ export class Replay {
     this.#follow("timeline.json", (json) => { this.listing = readListing(json); }, () => { this.listing ??= null; });
     this.#follow("catalog.json", (catalog) => this.#describe(catalog));
     for (const [name, timeline] of this.#timelines) this.#follow(name, (records, whole) => timeline.add(records, whole));
+    this.#indexes.clear();
   }
 
   /** When the newest group begins, of the timelines that are followed; -Infinity: unknown. */
@@ -81,6 +93,17 @@ export class Replay {
     return timeline;
   }
 
+  /** A data track's timeline, which is followed from the first call on, until the connection changes.
+   * @param {string} track @returns {DataIndex} */
+  dataIndex(track) {
+    const known = this.#indexes.get(track), index = known ?? { timeline: new Timeline(), absent: this.#indexes.size >= MAX_INDEXES };
+    if (known || index.absent) return index;
+    this.#indexes.set(track, index);
+    const add = (/** @type {unknown} */ records, /** @type {boolean} */ whole) => index.timeline.add(records, whole);
+    this.#follow(`${track}.timeline`, add, () => { index.absent = true; }, DATA_PAUSE);
+    return index;
+  }
+
   /** Yields the payloads of a group. Throws as Session.fetch does, and when the connection changes.
    * @param {RecordedTrack} track @param {{ sequence: number }} group @param {AbortSignal} signal */
   async *fetch({ rendition }, group, signal) {
@@ -90,7 +113,7 @@ export class Replay {
     const { signal: over, release } = either(signal, this.#over.signal);
     try {
       const options = { priority: rendition.kind === "audio" ? 200 : 128, signal: over };
-      for await (const { payload } of await session.fetch(this.#path, rendition.name, group.sequence, options)) {
+      for await (const { payload } of await session.fetch(this.path, rendition.name, group.sequence, options)) {
         this.#awaited.add(group);
         link.frame();
         yield payload;
@@ -111,7 +134,7 @@ export class Replay {
   async firstFrom({ rendition }, start, signal) {
     const { signal: over, release } = either(signal, this.#over.signal);
     try {
-      const groups = await this.#connected.session.subscribe(this.#path, rendition.name, { start });
+      const groups = await this.#connected.session.subscribe(this.path, rendition.name, { start });
       if (over.aborted) groups.close();
       over.addEventListener("abort", () => groups.close());
       for await (const group of groups) {
@@ -129,13 +152,15 @@ export class Replay {
     return this.#connection;
   }
 
-  get #path() {
+  /** Its name in the session of the connection. Throws without one. */
+  get path() {
     return `${this.#connected.prefix}/${this.#run}.hang`;
   }
 
   /** @param {any} catalog */
   #describe(catalog) {
     const { rotation, flip } = catalog.video ?? {};
+    this.catalog = read({ clock: catalog.clock, dataTracks: catalog.dataTracks });
     this.ended = catalog.replay?.ended === true;
     this.tracks = Object.entries(catalog.replay?.tracks ?? {}).slice(0, MOST).flatMap(([name, { kind, timeline, rendition, startMs, endMs }]) => {
       if (!rendition) return []; // only the MSF catalog has it
@@ -148,13 +173,14 @@ export class Replay {
 
   /** Hands on the frames of the newest group of a track of JSON, for as long as the connection lasts.
    * @param {string} name @param {(value: any, first: boolean) => void} take
-   * @param {() => void} [absent] is called when a track that may not exist is refused, which is then asked for less and less often */
-  async #follow(name, take, absent) {
+   * @param {() => void} [absent] is called when a track that may not exist is refused, which is then asked for less and less often
+   * @param {number} [longest] the longest pause between those requests */
+  async #follow(name, take, absent, longest = LONG_PAUSE) {
     const { signal } = this.#over, session = this.#connection?.session;
     for (let pause = PAUSE; session && !signal.aborted;) {
       let newest = /** @type {import("../moq.js").Group | null} */ (null);
       try {
-        const track = await session.subscribe(this.#path, name, { priority: 100 }), stop = () => { newest?.close(); track.close(); };
+        const track = await session.subscribe(this.path, name, { priority: 100 }), stop = () => { newest?.close(); track.close(); };
         if (signal.aborted) stop();
         signal.addEventListener("abort", stop);
         try {
@@ -170,7 +196,7 @@ export class Replay {
         // not there yet, or no more
       }
       if (!newest && !signal.aborted) absent?.();
-      pause = absent && !newest ? Math.min(2 * pause, LONG_PAUSE) : PAUSE;
+      pause = absent && !newest ? Math.min(2 * pause, longest) : PAUSE;
       await this.#clock.sleep(pause, signal);
     }
   }

@@ -19,6 +19,8 @@ const MOST = 2000;
 export class Rewind {
   /** What plays in place of the live broadcast. @type {Playback | null} */
   playback = null;
+  /** Is called before the position jumps. played: what played has reached its end, and the viewer has not sought. */
+  moved = /** @type {(played: boolean) => void} */ (() => {});
   #recordings;
   #playing = /** @type {import("../media/spans.js").Span | null} */ (null); // what the playback is in
   #timeline = ""; // that #origin is of
@@ -141,6 +143,7 @@ export class Rewind {
   /** Returns whether it has left a recording. */
   seekToLive() {
     if (!this.playback && !this.#pinned) return false;
+    this.moved(this.playback?.finished ?? false);
     this.playback?.close();
     this.playback = this.#playing = this.#held = null;
     this.#pinned = "";
@@ -239,6 +242,7 @@ export class Rewind {
 
   /** @param {number} time @param {boolean} [hold] it stays the position until the viewer resumes or seeks */
   #play(time, hold = false) {
+    if (!hold) this.moved(false);
     this.#held = hold ? time : null;
     this.#fresh = false;
     const span = this.#recordings.at(time);
@@ -247,6 +251,7 @@ export class Rewind {
 
   /** @param {import("../media/spans.js").Span} span */
   #cross(span) {
+    this.moved(true);
     this.#held = null;
     this.#enter(span, span.from);
   }

@@ -15,6 +15,9 @@ const FLOAT = 4000;
 /** Milliseconds between two looks at a recording. */
 const TICK = 50;
 
+/** Milliseconds by which an engine can lead the clock of a recording, and trail it: a video element waits at a gap. */
+const LEAD = 1500, TRAIL = 10_000;
+
 /** Whether the browser can decode what relays send. */
 export const decodes = codecs.works || buffers.works;
 
@@ -26,6 +29,8 @@ export class Screen {
   captions = new EmbeddedCaptions();
   /** Is called for each frame of video that has captions. */
   captioned = () => {};
+  /** Is called for each frame that goes on screen, with its timestamp in milliseconds. */
+  presented = /** @type {(pts: number) => void} */ (() => {});
   film;
   rewind;
   #canvas;
@@ -85,6 +90,21 @@ export class Screen {
   /** Whether anything plays. */
   get flows() {
     return this.rewind.playback?.running ?? this.film.flows;
+  }
+
+  /** How far playback has come, live or in a recording. @returns {import("./playhead.js").Progress} */
+  get progress() {
+    const { playback } = this.rewind, video = !document.hidden && !this.failures.video && this.qualities.now >= 0;
+    if (!playback) return { position: this.film.position, limit: this.film.edge ?? Infinity, video };
+    const played = this.#engine.position ?? Infinity, { position } = playback;
+    return { position: played < position + LEAD && played > position - TRAIL ? played : position, limit: Infinity, video };
+  }
+
+  /** The timestamp of the frame on screen or, without video, of the audio, in milliseconds; null: there is none. */
+  get mediaTime() {
+    const { position, limit, video } = this.progress;
+    if (!video && position !== null) return Math.min(position, limit);
+    return this.frames > 0 ? this.#pts : null;
   }
 
   /** Milliseconds from the source to the screen; null: unknown. */
@@ -160,6 +180,7 @@ export class Screen {
       this.#shownAt = performance.timeOrigin + performance.now();
       if (byCodecs || video.videoWidth > 0 && !video.error) this.failures.video = ""; // a decoder has recovered
       if (++this.frames === 1) this.#changed();
+      this.presented(pts);
     };
     const failed = (/** @type {Error} */ err) => this.#failed("video", err.message);
     canvas.hidden = !byCodecs;
