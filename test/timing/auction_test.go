@@ -1,0 +1,130 @@
+//go:build timing
+
+package timing
+
+import (
+	"fmt"
+	"math"
+	"net/http"
+	"net/http/httptest"
+	"net/url"
+	"os"
+	"slices"
+	"strings"
+	"testing"
+
+	"github.com/moqmesh/moqmesh/internal/test/golden"
+	"github.com/moqmesh/moqmesh/internal/test/testbrowser"
+	"github.com/moqmesh/moqmesh/internal/test/testmedia"
+	"github.com/moqmesh/moqmesh/internal/test/testproc"
+	"github.com/moqmesh/moqmesh/internal/test/testtiming"
+	"github.com/moqmesh/moqmesh/internal/test/testtool"
+)
+
+// TestAuction runs examples/auction through two relays and an archive. Each bid and each event appears once, in order
+// and within 50 ms of its frame: live, across a pause, after rewinding and back at live. test/js/auction.mjs reads the
+// frames from the screen.
+func TestAuction(t *testing.T) {
+	origin, edge := testmedia.StartRecorded(t)
+	b, site, name := testbrowser.Shared(t), serveAuction(t), testproc.Unique("auction")+".hang"
+	selling := url.Values{"src": {origin.URL("https") + name}, "certificate": {origin.Fingerprint}, "sell": {""}}
+	auctioneer := b.OpenURL(t, "auctioneer", site+selling.Encode())
+	auctioneer.Evaluate(t, `import("/test/js/auction.mjs").then((m) => m.sell())`, nil)
+	testmedia.AwaitReplay(t, edge, name)
+	for _, engine := range []string{"WebCodecs", "MSE"} {
+		t.Run(engine, func(t *testing.T) {
+			watching := url.Values{"src": {edge.URL("https") + name}, "certificate": {edge.Fingerprint}, "engine": {engine}}
+			p := b.OpenURL(t, "bidder", site+watching.Encode())
+			p.Wait(t, `document.querySelector("moq-player")?.stats.frames > 30`, nil)
+			p.Evaluate(t, `import("/test/js/auction.mjs").then((m) => m.watch())`, nil)
+			judgeAuction(t, p, "live", "live", 25)
+
+			p.Evaluate(t, `player.pause()`, nil)
+			p.Wait(t, `player.seekable.end(0) > player.currentTime + 2`, nil)
+			p.Evaluate(t, `player.play()`, nil)
+			judgeAuction(t, p, "across a pause", "replay", 40)
+
+			p.Evaluate(t, `player.currentTime -= 5`, nil)
+			judgeAuction(t, p, "rewound", "replay", 25)
+
+			p.Evaluate(t, `player.seekToLive()`, nil)
+			judgeAuction(t, p, "back at live", "live", 15)
+		})
+	}
+}
+
+// serveAuction serves the repository, and returns the address of the example up to its query. With engine=MSE the page
+// has no WebCodecs.
+func serveAuction(t *testing.T) string {
+	t.Helper()
+	page := golden.Read(t, testtool.Root("examples/auction/index.html"))
+	mux := http.NewServeMux()
+	mux.Handle("GET /", http.FileServerFS(os.DirFS(testtool.Root())))
+	mux.HandleFunc("GET /examples/auction/{$}", func(w http.ResponseWriter, req *http.Request) {
+		text := page
+		if req.FormValue("engine") == "MSE" {
+			text = strings.Replace(page, "<title>", "<script>delete window.VideoDecoder</script><title>", 1)
+		}
+		_, _ = fmt.Fprint(w, text) // the test notices a page that does not load
+	})
+	server := httptest.NewServer(mux)
+	t.Cleanup(server.Close)
+	return server.URL + "/examples/auction/?"
+}
+
+// auctionFrame is a frame that was on the screen: its number, since when, and the player's mediaTime for it.
+type auctionFrame struct {
+	Number        int
+	At, MediaTime float64
+}
+
+// judgeAuction waits until the list has got so many lines since the last seek, and checks them.
+func judgeAuction(t *testing.T, p testbrowser.Page, phase, state string, lines int) {
+	t.Helper()
+	const every, hammerEvery, limit = 7, 28, 50 // frames, frames, ms
+	var seen struct {
+		Frames []auctionFrame
+		Lines  []struct {
+			Text string
+			At   float64
+		}
+	}
+	p.Wait(t, fmt.Sprintf(`seen.lines.length >= %d && player.state === %q && seen`, lines, state), &seen)
+	// After a seek, the screen keeps an old frame until the first new one.
+	frames := seen.Frames[min(1, len(seen.Frames)):]
+	var bids, sales []int
+	var offsets []float64
+	for _, line := range seen.Lines {
+		var number, amount int
+		if _, err := fmt.Sscanf(line.Text, "<b>%d bids %d", &number, &amount); err == nil {
+			bids = append(bids, amount)
+		} else if _, err := fmt.Sscanf(line.Text, "Sold to <b>%d", &number); err == nil {
+			sales = append(sales, number)
+		} else {
+			t.Fatalf("%s: the list says %q", phase, line.Text)
+		}
+		// The first bids after a seek are those before its position, and the frame of the last may be still to come.
+		if i := slices.IndexFunc(frames, func(f auctionFrame) bool { return f.Number >= number }); i > 0 {
+			offsets = append(offsets, math.Abs(line.At-frames[i].At))
+		}
+	}
+	for step, numbers := range map[int][]int{every: bids, hammerEvery: sales} {
+		for i := 1; i < len(numbers); i++ {
+			if numbers[i] != numbers[i-1]+step {
+				t.Fatalf("%s: the list has the frames %v, want every %dth once", phase, numbers, step)
+			}
+		}
+	}
+	if len(offsets) < len(seen.Lines)-8 || len(sales) < 2 {
+		t.Fatalf("%s: only %d lines have a frame, and %d are events: %+v", phase, len(offsets), len(sales), seen)
+	}
+	t.Logf("%s: %d lines, median %.1f ms and at most %.1f ms from their frame",
+		phase, len(offsets), testtiming.Median(offsets), slices.Max(offsets))
+	if slices.Max(offsets) > limit {
+		t.Errorf("%s: want at most %d ms, got %.0f", phase, limit, offsets)
+	}
+	first, last := frames[0], frames[len(frames)-1]
+	if passed := 1000 * (last.MediaTime - first.MediaTime); passed < 25*float64(last.Number-first.Number) {
+		t.Errorf("%s: mediaTime has advanced by %.0f ms from frame %d to %d", phase, passed, first.Number, last.Number)
+	}
+}
