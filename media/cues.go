@@ -91,7 +91,8 @@ func (w *Writer) writeCue(now time.Time, at time.Duration, section []byte) error
 	if err != nil {
 		return err
 	}
-	if cue.Timed && r.Time > 0 && d.cues.Has(r) { // it was cancelled and is sent anew: readers must not take it for a repeat
+	// Readers must not take a cue for a repeat if it was cancelled and is sent anew.
+	if cue.Timed && r.Time > 0 && d.cues.Has(r) {
 		r.Time -= time.Millisecond
 	}
 	if err := d.cues.writeLimited(now, w.line.end, r); err != nil {

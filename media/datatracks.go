@@ -30,8 +30,8 @@ type dataTracks struct {
 	messages     []*messageTrack
 	recentCues   []recentCue
 
-	// The leading track is the first of video, or else the first. These count its samples: those that the caller has passed, those
-	// of them that have been published, and those before the last restart.
+	// The leading track is the first of video, or else the first. These count its samples: those that the caller has
+	// passed, those of them that have been published, and those before the last restart.
 	taken, placed, restartedAt uint64
 
 	shift   time.Duration // from the source's time to the broadcast's, by the last sample of the leading track
@@ -63,9 +63,9 @@ type messageTrack struct {
 	last   time.Duration    // the timestamp of the last message
 }
 
-// Message publishes a message of up to 64 KiB on a data track, at the time of the newest video frame. The catalogs list the track
-// from its first message on, or from the start if it is in [Writer.DataTracks]. A broadcast can have 16 such tracks. A name has
-// at most 64 bytes, and is none that the Writer uses itself, such as "video2" or "events".
+// Message publishes a message of up to 64 KiB on a data track, at the time of the newest video frame. The catalogs list
+// the track from its first message on, or from the start if it is in [Writer.DataTracks]. A broadcast can have 16 such
+// tracks. A name has at most 64 bytes, and is none that the Writer uses itself, such as "video2" or "events".
 func (w *Writer) Message(now time.Time, track string, payload []byte) error {
 	if len(payload) > maxMessage {
 		return fmt.Errorf("%w: a message has %d bytes, and the limit is %d", ErrDataTooLarge, len(payload), maxMessage)
@@ -183,7 +183,8 @@ func (w *Writer) advanceData(now time.Time, o *outgoing, s Sample) error {
 	d := &w.data
 	if o == w.leading() {
 		d.placed, d.shift = d.placed+1, o.Time(s.PTS-s.sourcePTS)
-		d.newest = max(d.newest, o.Time(min(s.PTS, s.DTS+o.Units(backward)))) // one wrong timestamp must not move later events
+		shown := min(s.PTS, s.DTS+o.Units(backward)) // one wrong timestamp must not move later events
+		d.newest = max(d.newest, o.Time(shown))
 	}
 	for _, t := range d.messages {
 		t.advance(now)

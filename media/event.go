@@ -19,7 +19,8 @@ var (
 	ErrInvalidData = events.ErrInvalid
 	// ErrDataTooLarge: the value of an event has more than 4 KiB, or a message more than 64 KiB.
 	ErrDataTooLarge = events.ErrTooLarge
-	// ErrTooManyEvents: more than 10 events a second after a burst of 50, or too many that have not ended. Try again later.
+	// ErrTooManyEvents: more than 10 events a second after a burst of 50, or too many that have not ended. Try again
+	// later.
 	ErrTooManyEvents = events.ErrRate
 )
 
@@ -35,13 +36,13 @@ type Event struct {
 	Value any
 }
 
-// Event publishes an event at the time of the newest video frame, or of the audio if there is no video. Before the first sample,
-// and after [Writer.Restart], it waits for the next one.
+// Event publishes an event at the time of the newest video frame, or of the audio if there is no video. Before the
+// first sample, and after [Writer.Restart], it waits for the next one.
 func (w *Writer) Event(now time.Time, e Event) error { return w.event(now, e, callerEvent{}) }
 
-// EventAt publishes an event at a presentation time of the source: t.Time(s.PTS) is that of a sample s of the video t. It is moved
-// as the video is, and can be up to an hour ahead. While the place of the source's clock in the broadcast is unknown, the event
-// waits for the next sample; if its time is refused then, Warn is told.
+// EventAt publishes an event at a presentation time of the source: t.Time(s.PTS) is that of a sample s of the video t.
+// It is moved as the video is, and can be up to an hour ahead. While the place of the source's clock in the broadcast
+// is unknown, the event waits for the next sample; if its time is refused then, Warn is told.
 func (w *Writer) EventAt(now time.Time, pts time.Duration, e Event) error {
 	return w.event(now, e, callerEvent{timed: true, pts: pts})
 }
@@ -59,7 +60,8 @@ func (w *Writer) event(now time.Time, e Event, c callerEvent) error {
 	if err != nil {
 		return fmt.Errorf("%w: %w", ErrInvalidData, err)
 	}
-	c.record, err = events.Event{ID: cmp.Or(e.ID, rand.Text()), Type: e.Type, Duration: e.Duration, Value: value}.Record(0)
+	id := cmp.Or(e.ID, rand.Text())
+	c.record, err = events.Event{ID: id, Type: e.Type, Duration: e.Duration, Value: value}.Record(0)
 	if err != nil {
 		return err
 	}
@@ -84,8 +86,8 @@ func (w *Writer) event(now time.Time, e Event, c callerEvent) error {
 }
 
 var (
-	errEventRate = fmt.Errorf("%w: the limit is %d a second, in bursts of %d", ErrTooManyEvents, events.Rate, events.Burst)
-	errEventTime = fmt.Errorf("%w: its time is before the start of the broadcast, or over an hour ahead", ErrInvalidData)
+	errEventRate = fmt.Errorf("%w: the limit is %d a second", ErrTooManyEvents, events.Rate)
+	errEventTime = fmt.Errorf("%w: its time is before the broadcast, or over an hour ahead", ErrInvalidData)
 )
 
 func (w *Writer) writeCallerEvent(c callerEvent) error {

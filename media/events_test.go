@@ -107,6 +107,20 @@ func TestGroupsRepeatEvents(t *testing.T) {
 	}
 }
 
+// TestGroupsEndWhileTimeStands: a publisher of slides can send events for minutes without a frame.
+func TestGroupsEndWhileTimeStands(t *testing.T) {
+	b := newBench(t)
+	b.frames(0, 40)
+	for range 300 {
+		b.now = b.now.Add(time.Second)
+		b.check(b.w.Event(b.now, Event{Type: "t"}))
+	}
+	b.check(b.w.Close())
+	if all := objectsOf(t, b.b, EventTrack); len(all) != 2 || len(all[0])+len(all[1]) != 300 {
+		t.Errorf("%d groups, want 2 with an object for each event", len(all))
+	}
+}
+
 func TestMessages(t *testing.T) {
 	b := newBench(t)
 	b.w.DataTracks = []string{"declared", EventTrack}
@@ -136,7 +150,8 @@ func TestMessages(t *testing.T) {
 			t.Errorf("%s%s lists %s", d.Hang, d.MSF, got)
 		}
 	}
-	s, err := b.b.Subscribe(moq.TrackKey{Name: "bids"}, moq.SubscribeOptions{MaxAge: moq.Unlimited, Start: moq.Start{Kind: moq.StartAt}}, nil)
+	all := moq.SubscribeOptions{MaxAge: moq.Unlimited, Start: moq.Start{Kind: moq.StartAt}}
+	s, err := b.b.Subscribe(moq.TrackKey{Name: "bids"}, all, nil)
 	b.check(err)
 	defer s.Close()
 	byGroup := make(map[uint64][]string)

@@ -102,7 +102,8 @@ func skip(to Sink, reason error) {
 
 // skipData names a track that is neither video nor audio.
 func skipData(to Sink, name string) {
-	warn(to, WarnTrack, `only video, audio and the events of MPEG-TS are carried, and ffmpeg leaves out the rest with "-sn -dn"`, "%s", name)
+	const advice = `only video, audio, SCTE-35 and ID3 are carried, and ffmpeg leaves out data with "-sn -dn"`
+	warn(to, WarnTrack, advice, "%s", name)
 }
 
 func (t *Track) kind() string {

@@ -46,8 +46,8 @@ type tsReader struct {
 	waiting      []waitingEvent
 }
 
-// ReadTS delivers the samples of an MPEG transport stream until it ends. Damaged frames are dropped. Cues of SCTE-35 and ID3 tags
-// travel inside the samples, and a [Writer] that gets those publishes them.
+// ReadTS delivers the samples of an MPEG transport stream until it ends. Damaged frames are dropped. Cues of
+// SCTE-35 and ID3 tags travel inside the samples, and a [Writer] that gets those publishes them.
 func ReadTS(r io.Reader, to Sink) error { return ReadOptions{}.ReadTS(r, to) }
 
 // ReadTS is [ReadTS] with options.

@@ -5,13 +5,15 @@ import (
 	"time"
 )
 
-// sourceEvent is a section of SCTE-35 or an ID3 tag. It travels with a sample, and its time is a distance from that of the sample.
-// So whatever moves the sample moves the event too: the repair of a clock, a reconnect, or the next pass of a loop.
+// sourceEvent is a section of SCTE-35 or an ID3 tag. It travels with a sample, and its time is a distance from that of
+// the sample. So whatever moves the sample moves the event too: the repair of a clock, a reconnect, or the next pass of
+// a loop.
 type sourceEvent struct {
 	cue   bool // false = a tag
 	data  []byte
 	timed bool // false = it applies when the sample is shown
-	// time is a timestamp of the transport stream while the event waits. On a sample it counts from the DTS, in units of the track.
+	// time is a timestamp of the transport stream while the event waits. On a sample it counts from the DTS, in units
+	// of the track.
 	time int64
 }
 

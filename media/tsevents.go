@@ -149,7 +149,8 @@ func (s *tsEventStream) addToPES(payload []byte) {
 	s.tags(stamp, b[header:size])
 }
 
-// cuesInPES takes the sections that ffmpeg has wrapped. They have their own times, so that of the packet does not count.
+// cuesInPES takes the sections that ffmpeg has wrapped. They have their own times, so that of the packet does not
+// count.
 func (s *tsEventStream) cuesInPES(b []byte) {
 	if !bytes.HasPrefix(b, []byte{0}) { // most muxers leave out the pointer field
 		b = append([]byte{0}, b...)
@@ -180,8 +181,8 @@ func (s *tsEventStream) cue(section []byte) {
 	}
 }
 
-// repeatsImmediate reports whether a cue without a time equals the cue before it, and follows that closely. The Writer finds the
-// repeats of cues with a time.
+// repeatsImmediate reports whether a cue without a time equals the cue before it, and follows that closely. The Writer
+// finds the repeats of cues with a time.
 func (s *tsEventStream) repeatsImmediate(cue scte35.Cue, section []byte) bool {
 	now := s.r.newestTimestamp()
 	since := time.Duration(tsDistance(s.immediateAt, now)) * time.Second / LiveClock
@@ -193,8 +194,8 @@ func (s *tsEventStream) repeatsImmediate(cue scte35.Cue, section []byte) bool {
 	return repeat
 }
 
-// tags takes the content of a PES packet. It can have several tags. One that is too long for it continues in packets without a
-// timestamp (Timed Metadata for HTTP Live Streaming, section 2.4).
+// tags takes the content of a PES packet. It can have several tags. One that is too long for it continues in packets
+// without a timestamp (Timed Metadata for HTTP Live Streaming, section 2.4).
 func (s *tsEventStream) tags(stamp sourceEvent, b []byte) {
 	if stamp.timed && len(s.tag.data) > 0 {
 		s.refuse(adviceDamaged, "a tag is cut off")
@@ -212,7 +213,7 @@ func (s *tsEventStream) tags(stamp sourceEvent, b []byte) {
 		case len(b) < id3.HeaderSize:
 			return
 		case !ok:
-			s.refuse("have the sender write ID3v2; ffmpeg 5.1 damages the tags that it copies", "a tag has no valid header")
+			s.refuse("send ID3v2; ffmpeg 5.1 damages the tags that it copies", "a tag has no valid header")
 			return
 		case size > events.MaxTag:
 			s.report("send smaller tags", fmt.Sprintf("a tag has more than %d bytes", events.MaxTag))

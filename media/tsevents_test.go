@@ -82,8 +82,8 @@ func (c *cueStream) tables() {
 
 // bytes returns a connection with some of the frames.
 func (c *cueStream) bytes(from, to int) []byte {
-	const sets = "\x00\x00\x01\x67\x42\xC0\x0A\xDA\x10\x9B\x01\x10\x00\x00\x03\x00\x10\x00\x00\x03\x03\x20\xF1\x22\x6A" +
-		"\x00\x00\x01\x68\xCE\x0F\xC8"
+	const sets = "\x00\x00\x01\x67\x42\xC0\x0A\xDA\x10\x9B\x01\x10\x00\x00\x03\x00\x10\x00\x00\x03" +
+		"\x03\x20\xF1\x22\x6A\x00\x00\x01\x68\xCE\x0F\xC8"
 	const audioStep = 1024 * LiveClock / 48000
 	c.Out = nil
 	c.tables()
@@ -169,9 +169,11 @@ func describeEvents(t *testing.T, b *moq.Broadcast, sink *cueSink) (all []string
 			if err := parts.Unmarshal(object); err != nil {
 				t.Fatal(err)
 			}
-			if early := time.Duration(parts[0].Tracks[0].BaseTime)*time.Second/LiveClock - at; early >= 2*time.Millisecond {
+			early := time.Duration(parts[0].Tracks[0].BaseTime)*time.Second/LiveClock - at
+			if early >= 2*time.Millisecond {
 				return fmt.Sprintf("%v before %s", early.Round(40*time.Millisecond), object[len(object)-3:])
-			} else if early >= 0 {
+			}
+			if early >= 0 {
 				return "at " + string(object[len(object)-3:])
 			}
 		}
@@ -263,7 +265,8 @@ var cueCases = map[string]struct {
 	"repeated after a step, with another adjustment": {script: func(c *cueStream) {
 		c.cue(c.out(1, 120), 30)
 		c.step, c.both = from(50, 3600*LiveClock), true
-		c.cue(testpack.Cue{ID: 1, Out: true, PTS: c.pts(120), Duration: LiveClock, Adjustment: 3600 * LiveClock}.Section(), 80)
+		repeat := testpack.Cue{ID: 1, Out: true, PTS: c.pts(120), Duration: LiveClock, Adjustment: 3600 * LiveClock}
+		c.cue(repeat.Section(), 80)
 	}, want: "out 1 0s before 120"}, // it was placed before the jump, which the broadcast bridges by the time of day
 	"a stray timestamp": {script: func(c *cueStream) {
 		c.cue(c.out(1, 120), 50)
@@ -271,9 +274,8 @@ var cueCases = map[string]struct {
 		c.step = func(n int) int64 { return map[int]int64{50: 2 * LiveClock}[n] }
 	}, want: "out 1 at 120, out 2 at 130"},
 	"without a time": {script: func(c *cueStream) {
-		out, in := testpack.Cue{ID: 1, Out: true, PTS: immediate}.Section(), testpack.Cue{ID: 1, PTS: immediate}.Section()
-		c.cue(out, 10, 12, 30, 70)
-		c.cue(in, 60)
+		c.cue(testpack.Cue{ID: 1, Out: true, PTS: immediate}.Section(), 10, 12, 30, 70)
+		c.cue(testpack.Cue{ID: 1, PTS: immediate}.Section(), 60)
 		c.cue(testpack.Cue{Signal: 0x35, ID: 2, PTS: immediate}.Section(), 80)
 		c.at(90, func() { c.Private(testpack.TagPID, immediate, testpack.ID3("a", "")) })
 	}, want: "out 1 at 010, in 1 at 060, out 1 at 070, in 2 at 080, id3 23 [{a}] at 090"},
@@ -322,7 +324,7 @@ var cueCases = map[string]struct {
 	"by another clock": {script: func(c *cueStream) {
 		c.cue(c.out(1, 25*7200), 10)
 		c.cue(c.out(2, -50), 11)
-	}, warning: "its time is before the start of the broadcast, or over an hour ahead"},
+	}, warning: "its time is before the broadcast, or over an hour ahead"},
 	"after the last frame": {script: func(c *cueStream) {
 		c.noVideo = func(n int) bool { return n == cueFrames-1 }
 		c.cue(testpack.Cue{ID: 1, PTS: immediate}.Section(), cueFrames-1)
@@ -337,7 +339,8 @@ var cueCases = map[string]struct {
 			c.Private(testpack.TagPID, c.pts(40), slices.Concat(testpack.ID3("c", ""), testpack.ID3("d", "")))
 			c.Private(testpack.TagPID, c.pts(50), testpack.ID3("e", strings.Repeat("x", events.MaxTag-23)))
 		})
-	}, want: "id3 23 [{a}] at 020, id3 1023 [{b}] at 030, id3 23 [{c}] at 040, id3 23 [{d}] at 040, id3 6000 [] at 050"},
+	}, want: "id3 23 [{a}] at 020, id3 1023 [{b}] at 030, id3 23 [{c}] at 040, " +
+		"id3 23 [{d}] at 040, id3 6000 [] at 050"},
 	"a tag that is too large": {script: func(c *cueStream) {
 		large := testpack.ID3("a", strings.Repeat("x", 100_000))
 		c.at(10, func() {
@@ -385,11 +388,11 @@ func TestCuesAcrossAReconnect(t *testing.T) {
 	c.zero = 0
 	c.cue(c.out(4, 210), 200)
 	b, sink := publishCues(t, first, second, c.bytes(200, 250))
-	got := describeEvents(t, b, sink)
+	got := strings.Join(describeEvents(t, b, sink), ", ")
 	// The time of the second cue was fixed before the gap, whose length is known only roughly.
-	got = slices.DeleteFunc(got, func(s string) bool { return s == "out 2 at 140" || strings.HasPrefix(s, "out 2 0s before 140") })
-	if want := []string{"out 1 at 020", "out 3 at 130", "out 4 at 210"}; !slices.Equal(got, want) || len(sink.w.data.recentCues) != 4 {
-		t.Errorf("got %q, want %q and the second cue once", got, want)
+	got = strings.Replace(got, "out 2 0s before", "out 2 at", 1)
+	if want := "out 1 at 020, out 2 at 140, out 3 at 130, out 4 at 210"; got != want {
+		t.Errorf("got  %s\nwant %s", got, want)
 	}
 }
 
@@ -402,7 +405,8 @@ func TestTooManyCuesLeaveTagsAlone(t *testing.T) {
 	c.tag("a", 12, 12)
 	b, sink := publishCues(t, c.bytes(0, cueFrames))
 	if got := describeEvents(t, b, sink); len(got) != events.Burst+1 || len(sink.warnings) != sent-events.Burst {
-		t.Errorf("%d events and %d warnings, want %d cues, a tag, and a warning for each other cue", len(got), len(sink.warnings), events.Burst)
+		t.Errorf("%d events and %d warnings, want %d cues, a tag, and a warning for each other cue",
+			len(got), len(sink.warnings), events.Burst)
 	}
 }
 
@@ -428,14 +432,16 @@ func TestCuesThroughFFmpeg(t *testing.T) {
 	copied := load(t, ffmpeg(t, "-i "+path+" -map 0 -c copy -copyts -mpegts_copyts 1 -f mpegts a"), "a")
 	for name, in := range map[string][]byte{"before ffmpeg": withCues.Bytes(), "after ffmpeg": copied} {
 		b, sink := publishCues(t, in)
-		const want = firstTime + 80*time.Millisecond + time.Second // the first frame is shown two frames after it is decoded
-		if got := recordsOf(t, b, events.SCTE35Track, events.SCTE35Type); len(got) != 1 || got[0].Time != want || sink.warnings != nil {
-			t.Errorf("%s: %s with the warnings %q, want one cue at %v", name, events.Encode(got...), sink.warnings, want)
+		const want = firstTime + 80*time.Millisecond + time.Second // B-frames delay the first frame by two
+		got := recordsOf(t, b, events.SCTE35Track, events.SCTE35Type)
+		if len(got) != 1 || got[0].Time != want || sink.warnings != nil {
+			t.Errorf("%s: %s and %q, want one cue at %v", name, events.Encode(got...), sink.warnings, want)
 		}
 	}
 }
 
-// FuzzTSEvents puts any payloads into the packets of the streams with events. A cue is sealed, so that it passes the CRC.
+// FuzzTSEvents puts any payloads into the packets of the streams with events. A cue is sealed, so that it passes the
+// CRC.
 func FuzzTSEvents(f *testing.F) {
 	c := newCueStream()
 	cue := c.out(1, 3)

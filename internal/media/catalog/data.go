@@ -22,8 +22,8 @@ type DataTrack struct {
 	EventType string `json:"eventType,omitempty"` // "" = no event timeline
 }
 
-// DataTracks returns the data tracks of both catalogs: those of hang by name, and then the others of MSF in their order.
-// Those beyond MaxDataTracks, and the names of catalogs and renditions, are left out.
+// DataTracks returns the data tracks of both catalogs: those of hang by name, and then the others of MSF in their
+// order. Those beyond MaxDataTracks, and the names of catalogs and renditions, are left out.
 func (d Documents) DataTracks() (all []DataTrack) {
 	taken := map[string]bool{"": true, HangTrack: true, MSFTrack: true}
 	entries := d.Entries()

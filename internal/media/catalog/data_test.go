@@ -8,7 +8,8 @@ import (
 
 func TestDataTracks(t *testing.T) {
 	want := []DataTrack{{"bids", ""}, {"events", "x"}}
-	msf := Encode(map[string]any{"tracks": []Object{want[0].MSF(nil), want[1].MSF([]string{"v"}), {"name": Encode("other")}}})
+	tracks := []Object{want[0].MSF(nil), want[1].MSF([]string{"v"}), {"name": Encode("other")}}
+	msf := Encode(map[string]any{"tracks": tracks})
 	hang := Encode(map[string]any{DataField: HangData(want)})
 	odd := `{"video":{"renditions":{"v":{}}},"dataTracks":{"v":{},"catalog":{},"":{},"n":1,"bids":{"eventType":1}}}`
 	for _, d := range []Documents{{Hang: hang}, {MSF: msf}, {hang, msf}, {[]byte(odd), msf}} {
@@ -20,7 +21,8 @@ func TestDataTracks(t *testing.T) {
 	for i := range 2 * MaxDataTracks {
 		many = append(many, DataTrack{Name: fmt.Sprint(i)})
 	}
-	if got := (Documents{Hang: Encode(map[string]any{DataField: HangData(many)})}).DataTracks(); len(got) != MaxDataTracks {
+	hang = Encode(map[string]any{DataField: HangData(many)})
+	if got := (Documents{Hang: hang}).DataTracks(); len(got) != MaxDataTracks {
 		t.Errorf("%d data tracks are read, want %d", len(got), MaxDataTracks)
 	}
 }

@@ -66,13 +66,17 @@ func (e Event) record(at time.Duration, maxValue int) (Record, error) {
 			return Record{}, fmt.Errorf("%w: its value is not JSON: %w", ErrInvalid, err)
 		}
 		if len(value) > maxValue {
-			return Record{}, fmt.Errorf("%w: its value has %d bytes, and the limit is %d", ErrTooLarge, len(value), maxValue)
+			return Record{}, tooLarge("value", len(value), maxValue)
 		}
 		e.Value = value
 	} else {
 		e.Value = nil
 	}
 	return newRecord(at, eventData{e.ID, e.Type, e.Duration.Milliseconds(), e.Run, e.Value})
+}
+
+func tooLarge(field string, size, limit int) error {
+	return fmt.Errorf("%w: its %s has %d bytes, and the limit is %d", ErrTooLarge, field, size, limit)
 }
 
 func (e Event) check() error {
@@ -89,7 +93,8 @@ func (e Event) check() error {
 
 // ValidName reports whether text can be the id or the type of an event.
 func ValidName(text string) bool {
-	return text != "" && len(text) <= MaxName && utf8.ValidString(text) && !strings.ContainsFunc(text, unicode.IsControl)
+	fits := text != "" && len(text) <= MaxName
+	return fits && utf8.ValidString(text) && !strings.ContainsFunc(text, unicode.IsControl)
 }
 
 func newRecord(at time.Duration, data any) (Record, error) {
@@ -101,7 +106,7 @@ func newRecord(at time.Duration, data any) (Record, error) {
 		return Record{}, fmt.Errorf("%w: %w", ErrInvalid, err)
 	}
 	if len(encoded) > MaxData {
-		return Record{}, fmt.Errorf("%w: its data has %d bytes, and the limit is %d", ErrTooLarge, len(encoded), MaxData)
+		return Record{}, tooLarge("data", len(encoded), MaxData)
 	}
 	return Record{Time: at.Truncate(time.Millisecond), Data: encoded}, nil
 }
@@ -133,7 +138,8 @@ type cueData struct {
 	Section []byte `json:"scte35_payload"`
 }
 
-// IsSCTE35 reports whether the records of an event type have binary sections of SCTE-35. MSF's example has the older name.
+// IsSCTE35 reports whether the records of an event type have binary sections of SCTE-35. MSF's example has the older
+// name.
 func IsSCTE35(eventType string) bool {
 	return eventType == SCTE35Type || eventType == "urn:scte:scte35:2013:bin"
 }

@@ -17,7 +17,8 @@ var objects = []struct {
 	{` [ {"M": 12.9, "data": { "a": "<" }}, {"T":17e11,"data":null}, {"L":[3,4],"data":1,"x":2} ]`,
 		`[{"m":12,"data":{"a":"<"}},{"t":1700000000000,"data":null},{"l":[3,4],"data":1}]`, 0},
 	{`[1,null,{"m":1},{"data":1},{"m":1,"M":1,"data":1},{"m":1,"t":1,"data":1},{"m":-1,"data":1},{"m":"1","data":1},
-		{"m":1e300,"data":1},{"l":[1],"data":1},{"l":[1,-2],"data":1},{"m":1,"data":"` + "\xff" + `"},{"m":2,"data":2}]`,
+		{"m":1e300,"data":1},{"l":[1],"data":1},{"l":[1,-2],"data":1},
+		{"m":1,"data":"` + "\xff" + `"},{"m":2,"data":2}]`,
 		`[{"m":2,"data":2}]`, 12},
 	{`[{"m":1,"data":"` + strings.Repeat("x", MaxData) + `"}]`, `[]`, 1},
 }
@@ -26,7 +27,7 @@ func TestParse(t *testing.T) {
 	for _, c := range objects {
 		records, skipped, err := Parse([]byte(c.in))
 		if got := string(Encode(records...)); err != nil || got != c.want || skipped != c.skipped {
-			t.Errorf("Parse(%.80s) = %s, %d skipped, %v; want %s, %d skipped", c.in, got, skipped, err, c.want, c.skipped)
+			t.Errorf("Parse(%.80s) = %s, %d, %v; want %s, %d", c.in, got, skipped, err, c.want, c.skipped)
 		}
 	}
 	long, many := "["+strings.Repeat(" ", MaxObject)+"]", "["+strings.Repeat("1,", MaxRecords)+"1]"

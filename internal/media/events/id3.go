@@ -22,8 +22,9 @@ type tagValue struct {
 	Frames []id3.Frame `json:"frames"`
 }
 
-// TagRecord returns the record of an ID3 tag at a media time of a run. A tag that is repeated for that time gets the same id.
-// Its text frames are left out of the list if they do not fit beside it. Its error wraps ErrInvalid or ErrTooLarge.
+// TagRecord returns the record of an ID3 tag at a media time of a run. A tag that is repeated for that time gets the
+// same id. Its text frames are left out of the list if they do not fit beside it. Its error wraps ErrInvalid or
+// ErrTooLarge.
 func TagRecord(run string, at time.Duration, tag []byte) (Record, error) {
 	sum := sha256.Sum256(fmt.Appendf(nil, "%s %d %s", run, at.Milliseconds(), tag))
 	record := func(frames []id3.Frame) (Record, error) {

@@ -1,8 +1,8 @@
 // Package events is the format of timed events: the event timelines of MSF (draft-ietf-moq-msf-01, section 8).
 //
-// An object of a timeline is a list of [Record]s. The data of a record is an [Event], a section of SCTE-35, or what another
-// publisher has chosen. A [Writer] puts records on a track and repeats those of its [Window] in each group. A [Reader] returns
-// each of them once. Nothing here reads a clock.
+// An object of a timeline is a list of [Record]s. The data of a record is an [Event], a section of SCTE-35, or what
+// another publisher has chosen. A [Writer] puts records on a track and repeats those of its [Window] in each group. A
+// [Reader] returns each of them once. Nothing here reads a clock.
 package events
 
 import (
@@ -53,7 +53,8 @@ const (
 // Record is an entry of an event timeline.
 type Record struct {
 	Index Index
-	// Time is that of the video's frames for MediaTime, and counts from 1970 for WallTime. It is written in whole milliseconds.
+	// Time is that of the video's frames for MediaTime, and counts from 1970 for WallTime. It is written in whole
+	// milliseconds.
 	Time time.Duration
 	// Group and Object are the Location, in the track that the timeline depends on.
 	Group, Object uint64
@@ -64,7 +65,7 @@ type Record struct {
 // Parse reads an object of a timeline. skipped counts the records that are malformed or have more than MaxData.
 func Parse(object []byte) (records []Record, skipped int, err error) {
 	if len(object) > MaxObject {
-		return nil, 0, fmt.Errorf("an object of an event timeline has %d bytes, and at most %d are read", len(object), MaxObject)
+		return nil, 0, fmt.Errorf("an object of an event timeline has more than %d bytes", MaxObject)
 	}
 	in := json.NewDecoder(bytes.NewReader(object))
 	if start, err := in.Token(); err != nil || start != json.Delim('[') || !json.Valid(object) {
@@ -87,8 +88,8 @@ func Parse(object []byte) (records []Record, skipped int, err error) {
 	return records, skipped, nil
 }
 
-// parseRecord reads an object with "data" and exactly one index. MSF writes the index in upper case, and the draft for SCTE-35
-// in lower case.
+// parseRecord reads an object with "data" and exactly one index. MSF writes the index in upper case, and the draft for
+// SCTE-35 in lower case.
 func parseRecord(item []byte) (r Record, ok bool) {
 	var fields map[string]json.RawMessage
 	if len(item) > 4*MaxData || json.Unmarshal(item, &fields) != nil {
@@ -174,7 +175,8 @@ func (r Record) append(b []byte) []byte {
 // Identity is the same for a record and its repeats.
 type Identity [16]byte
 
-// Identity returns that of a record in a timeline of an event type: the id of an [Event], and otherwise its time and data.
+// Identity returns that of a record in a timeline of an event type: the id of an [Event], and otherwise its time and
+// data.
 func (r Record) Identity(eventType string) Identity {
 	key := r.append(nil)
 	if eventType == EventType {

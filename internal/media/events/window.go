@@ -37,8 +37,8 @@ func (w *Window) Has(r Record) bool {
 	return slices.ContainsFunc(w.entries, func(e entry) bool { return e.identity == identity })
 }
 
-// Add adds a record, unless it is a repeat. A full window evicts the oldest records that have ended by now. If those are too
-// few, Add returns ErrFull. A record without a media time counts as beginning now.
+// Add adds a record, unless it is a repeat. A full window evicts the oldest records that have ended by now. If those
+// are too few, Add returns ErrFull. A record without a media time counts as beginning now.
 func (w *Window) Add(now time.Duration, r Record) (added bool, err error) {
 	w.Expire(now)
 	if w.Has(r) {

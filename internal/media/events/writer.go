@@ -13,24 +13,29 @@ var TrackInfo = moq.TrackInfo{Priority: 90, MaxAge: 30 * time.Second, Timescale:
 const (
 	// GroupTime is how long a group takes further records, in media time.
 	GroupTime = 500 * time.Millisecond
-	// RepeatInterval is how often a window is repeated, for subscribers that get only what is written after they have joined.
+	// RepeatInterval is how often a window is repeated, for subscribers that get only what is written after they have
+	// joined.
 	RepeatInterval = 2 * time.Second
+	// maxObjects ends a group while the media time stands still.
+	maxObjects = 256
 )
 
-// Writer puts the records of a timeline on a track. The first object of a group has all records that still apply, and each
-// further one a new record (section 8.3). The methods take the current media time, which becomes the timestamp of the frame.
-// It does not limit the rate. One goroutine at a time uses a Writer.
+// Writer puts the records of a timeline on a track. The first object of a group has all records that still apply, and
+// each further one a new record (section 8.3). The methods take the current media time, which becomes the timestamp of
+// the frame. It does not limit the rate. One goroutine at a time uses a Writer.
 type Writer struct {
-	track  *moq.TrackWriter
-	window Window
-	next   uint64           // the number of the next group
-	group  *moq.GroupWriter // nil = none is open
-	now    time.Duration    // the latest time so far: timestamps never go back
-	began  time.Duration    // the time of the newest group
-	listed bool             // the newest group has records
+	track   *moq.TrackWriter
+	window  Window
+	objects int              // in the open group
+	next    uint64           // the number of the next group
+	group   *moq.GroupWriter // nil = none is open
+	now     time.Duration    // the latest time so far: timestamps never go back
+	began   time.Duration    // the time of the newest group
+	listed  bool             // the newest group has records
 }
 
-// NewWriter writes a timeline of an event type to a track that was created with [TrackInfo]. Groups count from firstGroup.
+// NewWriter writes a timeline of an event type to a track that was created with [TrackInfo]. Groups count from
+// firstGroup.
 func NewWriter(track *moq.TrackWriter, eventType string, firstGroup uint64) *Writer {
 	return &Writer{track: track, window: Window{EventType: eventType}, next: firstGroup}
 }
@@ -38,14 +43,14 @@ func NewWriter(track *moq.TrackWriter, eventType string, firstGroup uint64) *Wri
 // Has reports whether r repeats a record that still applies.
 func (w *Writer) Has(r Record) bool { return w.window.Has(r) }
 
-// Write publishes records, except those that repeat one that still applies. At ErrFull, those before it are published. The
-// group stays open until Advance or EndGroup ends it.
+// Write publishes records, except those that repeat one that still applies. At ErrFull, those before it are published.
+// The group stays open until Advance or EndGroup ends it.
 func (w *Writer) Write(now time.Duration, records ...Record) error {
 	w.now = max(w.now, now)
-	if err := w.endOldGroup(); err != nil {
-		return err
-	}
 	for _, r := range records {
+		if err := w.endOldGroup(); err != nil {
+			return err
+		}
 		added, err := w.window.Add(w.now, r)
 		switch {
 		case added && w.group == nil:
@@ -60,8 +65,8 @@ func (w *Writer) Write(now time.Duration, records ...Record) error {
 	return nil
 }
 
-// Advance ends a group that is GroupTime old, and repeats the window after RepeatInterval. When no record applies any more, a
-// last group says so. Call it with each frame, or a few times a second.
+// Advance ends a group that is GroupTime old, and repeats the window after RepeatInterval. When no record applies any
+// more, a last group says so. Call it with each frame, or a few times a second.
 func (w *Writer) Advance(now time.Duration) error {
 	w.now = max(w.now, now)
 	if err := w.endOldGroup(); err != nil || !w.listed || w.now-w.began < RepeatInterval {
@@ -75,7 +80,7 @@ func (w *Writer) Advance(now time.Duration) error {
 }
 
 func (w *Writer) endOldGroup() error {
-	if w.now-w.began < GroupTime {
+	if w.now-w.began < GroupTime && w.objects < maxObjects {
 		return nil
 	}
 	return w.EndGroup()
@@ -89,10 +94,12 @@ func (w *Writer) begin() error {
 	}
 	records := w.window.Records()
 	w.group, w.next, w.began, w.listed = group, w.next+1, w.now, len(records) > 0
+	w.objects = 0
 	return w.frame(Encode(records...))
 }
 
 func (w *Writer) frame(object []byte) error {
+	w.objects++
 	if err := w.group.WriteFrame(moq.Frame{Timestamp: uint64(w.now.Microseconds()), Payload: object}); err != nil {
 		w.group.Abort(err)
 		w.group = nil

@@ -1,5 +1,5 @@
-// Package id3 finds the end of an ID3v2 tag and reads its text frames, by the informal standards ID3v2.3.0 and ID3v2.4.0.
-// Whoever needs other frames gets the tag itself, which is passed on unchanged.
+// Package id3 finds the end of an ID3v2 tag and reads its text frames, by the informal standards ID3v2.3.0 and
+// ID3v2.4.0. Whoever needs other frames gets the tag itself, which is passed on unchanged.
 package id3
 
 import (
@@ -42,8 +42,8 @@ func syncsafe(b []byte) uint64 {
 	return uint64(b[0]&0x7F)<<21 | uint64(b[1]&0x7F)<<14 | uint64(b[2]&0x7F)<<7 | uint64(b[3]&0x7F)
 }
 
-// TextFrames returns the text frames of a tag of version 2.3 or 2.4, up to the first frame that is damaged. Compressed and
-// encrypted ones are left out.
+// TextFrames returns the text frames of a tag of version 2.3 or 2.4, up to the first frame that is damaged. Compressed
+// and encrypted ones are left out.
 func TextFrames(tag []byte) (frames []Frame) {
 	if size, ok := Size(tag); !ok || size > len(tag) || tag[3] != 3 && tag[3] != 4 {
 		return nil

@@ -24,22 +24,35 @@ var tags = map[string]struct {
 	tag  string
 	want []Frame
 }{
-	"long":    {string(testpack.ID3("score", long)), []Frame{{"TXXX", "score", long}}},
-	"Latin-1": {tag(3, 0, frame("PRIV", 0, "a\x00b")+frame("TIT2", 0, "\x00\xE9\x00")+"\x00\x00"), []Frame{{"TIT2", "", "é"}}},
+	"long": {string(testpack.ID3("score", long)), []Frame{{"TXXX", "score", long}}},
+	"Latin-1": {
+		tag(3, 0, frame("PRIV", 0, "a\x00b")+frame("TIT2", 0, "\x00\xE9\x00")+"\x00\x00"),
+		[]Frame{{"TIT2", "", "é"}},
+	},
 	"UTF-16": {
-		tag(4, 0, frame("TXXX", 0, "\x01\xFF\xFEa\x00\x00\x00\xFF\xFEb\x00")+frame("TPE1", 0, "\x02\x00c\x00\x00\x00d")),
+		tag(4, 0, frame("TXXX", 0, "\x01\xFF\xFEa\x00\x00\x00\xFF\xFEb\x00")+
+			frame("TPE1", 0, "\x02\x00c\x00\x00\x00d")),
 		[]Frame{{"TXXX", "a", "b"}, {"TPE1", "", "c/d"}},
 	},
 	"broken UTF-8":       {tag(4, 0, frame("TIT2", 0, "\x03\xFF")), []Frame{{"TIT2", "", "\uFFFD"}}},
 	"unsynchronised 2.3": {tag(3, 0x80, "TIT2\x00\x00\x00\x02\x00\x00\x00\xFF\x00"), []Frame{{"TIT2", "", "ÿ"}}},
-	"flags of 2.4":       {tag(4, 0, frame("TIT2", 0x43, "g\x00\x00\x00\x03\x00\xFF\x00a")), []Frame{{"TIT2", "", "ÿa"}}},
-	"extended 2.3":       {tag(3, 0x40, "\x00\x00\x00\x06123456"+frame("TIT2", 0x20, "g\x00a")), []Frame{{"TIT2", "", "a"}}},
+	"flags of 2.4": {
+		tag(4, 0, frame("TIT2", 0x43, "g\x00\x00\x00\x03\x00\xFF\x00a")),
+		[]Frame{{"TIT2", "", "ÿa"}},
+	},
+	"extended 2.3": {
+		tag(3, 0x40, "\x00\x00\x00\x06123456"+frame("TIT2", 0x20, "g\x00a")),
+		[]Frame{{"TIT2", "", "a"}},
+	},
 	"extended 2.4, with a footer": {
 		tag(4, 0x50, "\x00\x00\x00\x06\x01\x00"+frame("TIT2", 0, "\x00a")) + "3DI\x04\x00\x50\x00\x00\x00\x12",
 		[]Frame{{"TIT2", "", "a"}},
 	},
-	"unreadable frames": {tag(4, 0, frame("TIT2", 8, "\x00a")+frame("TIT2", 0, "\x09a")+frame("TIT2", 0, "\x00ab")[:12]), nil},
-	"version 2.2":       {tag(2, 0, "TT2\x00\x00\x06\x00hello"), nil},
+	"unreadable frames": {
+		tag(4, 0, frame("TIT2", 8, "\x00a")+frame("TIT2", 0, "\x09a")+frame("TIT2", 0, "\x00ab")[:12]),
+		nil,
+	},
+	"version 2.2": {tag(2, 0, "TT2\x00\x00\x06\x00hello"), nil},
 }
 
 func TestTags(t *testing.T) {

@@ -1,5 +1,5 @@
-// Package scte35 reads the splice_info_section of ANSI/SCTE 35 2022, as far as it takes to place a cue and to name it in HLS.
-// Whoever needs more gets the section itself, which is passed on unchanged.
+// Package scte35 reads the splice_info_section of ANSI/SCTE 35 2022, as far as it takes to place a cue and to name it
+// in HLS. Whoever needs more gets the section itself, which is passed on unchanged.
 package scte35
 
 import (
@@ -39,7 +39,8 @@ const (
 type Cue struct {
 	Encrypted bool
 	Command   byte // splice_command_type
-	// Heartbeat marks a section that only keeps its stream alive: splice_null without descriptors, or bandwidth_reservation.
+	// Heartbeat marks a section that only keeps its stream alive: splice_null without descriptors, or
+	// bandwidth_reservation.
 	Heartbeat bool
 
 	// Timed says that the cue has a splice time. Otherwise it applies at once.
@@ -66,8 +67,8 @@ type Segment struct {
 	Duration time.Duration
 }
 
-// Kind returns Out for the start of a break, an advertisement, a placement opportunity or an ad block, and In for its end
-// (table 23). Overlays do not leave the program.
+// Kind returns Out for the start of a break, an advertisement, a placement opportunity or an ad block, and In for its
+// end (table 23). Overlays do not leave the program.
 func (s Segment) Kind() Kind {
 	switch s.Type {
 	case 0x22, 0x30, 0x32, 0x34, 0x36, 0x44, 0x46:
@@ -224,7 +225,8 @@ func (c *Cue) describeBySegments() {
 // duration converts up to 40 bits of ticks.
 func duration(ticks uint64) time.Duration { return time.Duration(ticks * 100_000 / 9) }
 
-// Checksum is the CRC-32 of ISO/IEC 13818-1, annex A, whose bit order package crc32 does not have. That of a whole section is 0.
+// Checksum is the CRC-32 of ISO/IEC 13818-1, annex A, whose bit order package crc32 does not have. That of a whole
+// section is 0.
 func Checksum(b []byte) uint32 {
 	crc := ^uint32(0)
 	for _, c := range b {

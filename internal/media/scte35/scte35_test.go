@@ -27,7 +27,9 @@ func change(section []byte, offset int, to ...byte) []byte {
 
 var (
 	out     = testpack.Cue{ID: 7, Out: true, PTS: 1 << 32, Duration: 30 * Clock}.Section()
-	wantOut = Cue{Command: SpliceInsert, Timed: true, PTS: 1 << 32, Kind: Out, HasID: true, ID: 7, Duration: 30 * time.Second}
+	wantOut = Cue{
+		Command: SpliceInsert, Timed: true, PTS: 1 << 32, Kind: Out, HasID: true, ID: 7, Duration: 30 * time.Second,
+	}
 )
 
 var sections = map[string]struct {
@@ -49,7 +51,10 @@ var sections = map[string]struct {
 		testpack.Cue{ID: 2, Out: true, PTS: noTime, Adjustment: 9}.Section(),
 		Cue{Command: SpliceInsert, Kind: Out, HasID: true, ID: 2},
 	},
-	"cancel": {testpack.Cue{ID: 3, Cancel: true}.Section(), Cue{Command: SpliceInsert, HasID: true, ID: 3, Cancel: true}},
+	"cancel": {
+		testpack.Cue{ID: 3, Cancel: true}.Section(),
+		Cue{Command: SpliceInsert, HasID: true, ID: 3, Cancel: true},
+	},
 	"components": {
 		testpack.SpliceSection(1, SpliceInsert, []byte("\x00\x00\x00\x04\x7F\xAF\x02\x01\xFE\x00\x00\x00\x08\x02\x7F"+
 			"\xFE\x00\x01\x5F\x90\x00\x01\x00\x00"), nil),
@@ -57,7 +62,9 @@ var sections = map[string]struct {
 	},
 	"end of a placement opportunity": {
 		testpack.Cue{Signal: 0x35, ID: 5, PTS: 10, UPID: "urn:x"}.Section(),
-		Cue{Command: TimeSignal, Timed: true, PTS: 10, Kind: In, HasID: true, ID: 5, Segments: []Segment{{ID: 5, Type: 0x35}}},
+		Cue{Command: TimeSignal, Timed: true, PTS: 10, Kind: In, HasID: true, ID: 5, Segments: []Segment{
+			{ID: 5, Type: 0x35},
+		}},
 	},
 	"cancelled segment": {
 		testpack.Cue{Signal: 0x34, ID: 6, PTS: noTime, Cancel: true}.Section(),

@@ -17,10 +17,11 @@ const (
 	TagEntry = "\x15\xE1\xF1\xF0\x0F\x26\x0D\xFF\xFFID3 \xFFID3 \x00\x0F"
 )
 
-// Inserter is a writer that adds SCTE-35 and ID3 to a transport stream of 188-byte packets, such as ffmpeg's. The program map
-// of that has to fit into one packet. It writes at most seven packets at a time, as SRT needs.
+// Inserter is a writer that adds SCTE-35 and ID3 to a transport stream of 188-byte packets, such as ffmpeg's. The
+// program map of that has to fit into one packet. It writes at most seven packets at a time, as SRT needs.
 type Inserter struct {
-	// BeforeFrame is called before each PES packet of video, with its PTS. It can call Cue and Tag. nil = nothing is called.
+	// BeforeFrame is called before each PES packet of video, with its PTS. It can call Cue and Tag. nil = nothing is
+	// called.
 	BeforeFrame func(pts int64)
 	// Entries is added to the program map. NewInserter sets it to CueEntry and TagEntry.
 	Entries string
@@ -66,9 +67,11 @@ func (n *Inserter) packet(p []byte) {
 	case payload[0] == 0 && payload[1] == 2: // a program map
 		n.out.Sections(int(p[1]&0x1F)<<8|int(p[2]), n.programMap(payload[1:]))
 		return
-	case bytes.HasPrefix(payload, []byte{0, 0, 1}) && payload[3]&0xF0 == 0xE0 && payload[7]&0x80 != 0 && n.BeforeFrame != nil:
+	case bytes.HasPrefix(payload, []byte{0, 0, 1}) && payload[3]&0xF0 == 0xE0 && payload[7]&0x80 != 0:
 		low := int64(binary.BigEndian.Uint32(payload[10:]))
-		n.BeforeFrame(int64(payload[9]>>1&7)<<30 | low>>17<<15 | low>>1&0x7FFF)
+		if n.BeforeFrame != nil {
+			n.BeforeFrame(int64(payload[9]>>1&7)<<30 | low>>17<<15 | low>>1&0x7FFF)
+		}
 	}
 	n.out.packet(p)
 }
@@ -82,11 +85,13 @@ func (n *Inserter) programMap(table []byte) []byte {
 	return Seal(table)
 }
 
-// Sections writes sections that follow each other at once. All but the last must be short, so that they begin in one packet.
+// Sections writes sections that follow each other at once. All but the last must be short, so that they begin in one
+// packet.
 func (m *TS) Sections(pid int, sections ...[]byte) {
 	b := append([]byte{0}, slices.Concat(sections...)...)
 	for start := 0x40; len(b) > 0; start = 0 {
-		p := append([]byte{tsSync, byte(start | pid>>8), byte(pid), 0x10 | m.counters[pid]&0xF}, bytes.Repeat([]byte{0xFF}, 184)...)
+		p := []byte{tsSync, byte(start | pid>>8), byte(pid), 0x10 | m.counters[pid]&0xF}
+		p = append(p, bytes.Repeat([]byte{0xFF}, 184)...)
 		b = b[copy(p[4:], b):]
 		m.counters[pid]++
 		m.packet(p)
