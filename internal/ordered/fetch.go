@@ -22,9 +22,6 @@ type fetchFailure struct {
 	final bool // another attempt would not help
 }
 
-// lacks reports whether an error says that the publisher does not have a group.
-func lacks(err error) bool { return errors.Is(err, moq.ErrNotFound) || errors.Is(err, moq.ErrExpired) }
-
 // startFetches starts the fetches that are due, and returns when the next is; zero = only after an event.
 func (r *Reader) startFetches(now time.Time) time.Time {
 	for {
@@ -53,7 +50,7 @@ func (r *Reader) collect(now time.Time) {
 		}
 	}
 	for src, s := range r.fetches {
-		if failure := src.fetch.failure.Load(); failure != nil {
+		if failure := src.fetch.failure.Load(); failure != nil && r.track.Err() == nil { // else all fetches fail
 			r.release(src)
 			r.queue.Fail(now, s, failure.err, failure.final)
 		}
@@ -80,7 +77,8 @@ func (r *Reader) runFetch(ctx context.Context, f *fetch, group uint64) {
 		defer g.Close()
 	}
 	if err != nil {
-		fail(err, lacks(err))
+		// A group that expires while it is read from the cache may still be at the publisher.
+		fail(err, errors.Is(err, moq.ErrNotFound) || errors.Is(err, moq.ErrExpired) && f.group.Load() == nil)
 		return
 	}
 	<-ctx.Done()

@@ -28,6 +28,12 @@ type (
 	slot = sequence.Slot[*source]
 )
 
+// AtOnce is a [Policy.Stall] that leaves a group as soon as a later one has arrived.
+const AtOnce = sequence.AtOnce
+
+// Unused is the reason of a gap that is no loss: the publisher does not count up by one.
+const Unused = sequence.Unused
+
 // DefaultMaxBytes is the default of [Options.MaxBytes].
 const DefaultMaxBytes = 64 << 20
 
@@ -222,7 +228,7 @@ func (r *Reader) read(now time.Time) (Item, bool) {
 			fetched := s.Source.fetch != nil
 			r.release(s.Source)
 			gone := errors.Is(err, moq.ErrExpired) || errors.Is(err, moq.ErrEvicted)
-			r.queue.Break(now, s, err, gone && !fetched || fetched && lacks(err))
+			r.queue.Break(now, s, err, gone && !fetched || fetched && errors.Is(err, moq.ErrNotFound))
 		}
 	}
 	return Item{}, false

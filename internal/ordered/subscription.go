@@ -71,7 +71,10 @@ func (s *subscription) takeGroups(now time.Time, r *Reader) {
 func (s *subscription) noteSkipped(r *Reader) {
 	before := s.skipped
 	s.skipped = s.sub.Skipped()
-	if groups := s.skipped.Groups - before.Groups; groups > 0 && r.queue.Begun() && !r.opts.Repeats {
+	if r.opts.Unordered && r.opts.Fetches > 0 { // they hold nothing up, and the publisher may still have them
+		return
+	}
+	if groups := s.skipped.Groups - before.Groups; groups > 0 && r.queue.Begun() {
 		r.queue.Skipped(groups, s.skipped.Frames > before.Frames)
 	}
 }

@@ -95,8 +95,11 @@ func (q *Queue[T]) Fail(now time.Time, s *Slot[T], err error, final bool) {
 	s.state, s.err, s.fetched = absent, err, false
 	s.fetchAt = now.Add(q.Policy.RetryAfter)
 	s.refused = final || s.attempts > q.Policy.Retries
-	if s.frame > 0 && s.reason == Missing {
+	if broke := s.frame > 0 || !final && s.wait < q.Policy.Grace; broke && s.reason != Expired {
 		s.wait, s.reason = q.Policy.Grace, Reset
+		if !final {
+			s.since = now
+		}
 	}
 	switch {
 	case !s.refused || s.frame > 0:

@@ -5,6 +5,7 @@ type Gap struct {
 	First, Last uint64 // both included
 	Frame       int    // the first frame that First lacks
 	Reason      Reason
+	Doubtful    bool  // the publisher has not shown that it counts up by one, so these groups may never have existed
 	Err         error // why the group was reset, or its fetch failed; nil = neither happened
 }
 
@@ -29,6 +30,3 @@ const (
 func (r Reason) String() string {
 	return [...]string{"missing", "reset", "expired", "slow", "overflow", "unused"}[r]
 }
-
-// Lost reports whether the gap stands for frames that the publisher is believed to have sent.
-func (g Gap) Lost() bool { return g.Reason != Unused }

@@ -120,6 +120,8 @@ func (q *Queue[T]) judge(now time.Time, s *Slot[T]) {
 // due returns when and why a slot is given up if nothing happens; zero = never.
 func (q *Queue[T]) due(now time.Time, s *Slot[T]) (Reason, time.Time) {
 	switch {
+	case q.wantsFetch(s) && q.Policy.Unordered && s.reason != Missing: // a broken group waits only so long for its fetch
+		return s.reason, s.fetchAt.Add(q.Policy.Deadline)
 	case s.state != absent || q.wantsFetch(s):
 		return Slow, q.slowAt(s)
 	case q.ended:
@@ -146,6 +148,7 @@ func (q *Queue[T]) slowAt(s *Slot[T]) (due time.Time) {
 // pass gives up a slot, together with the holes that follow it directly and are due for the same reason.
 func (q *Queue[T]) pass(now time.Time, s *Slot[T], reason Reason) Verdict[T] {
 	gap := s.gap(reason)
+	gap.Doubtful = reason == Unused || reason == Missing && q.numbering.adjacent == 0
 	q.Remove(s)
 	for s.state == absent && reason == Missing {
 		i, ok := q.find(gap.Last + 1)
@@ -187,8 +190,8 @@ func (q *Queue[T]) Skipped(groups uint64, expired bool) {
 	}
 }
 
-// Abandon returns the groups that the publisher has refused, and that were awaited in case they came late.
-func (q *Queue[T]) Abandon() (gaps []Gap) {
+// Refused returns the groups that the publisher has refused, and that are awaited in case they come late.
+func (q *Queue[T]) Refused() (gaps []Gap) {
 	for _, s := range q.slots {
 		if s.state == absent && s.refused && s.reason != Unused {
 			gaps = append(gaps, s.gap(s.reason))

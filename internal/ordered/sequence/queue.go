@@ -6,6 +6,7 @@
 package sequence
 
 import (
+	"cmp"
 	"iter"
 	"slices"
 	"sort"
@@ -250,15 +251,23 @@ func (q *Queue[T]) saw(now time.Time, adjacent bool) {
 	})
 }
 
-// addHole adds the numbers from first to below end. It returns nil if there are none.
-func (q *Queue[T]) addHole(now time.Time, first, end uint64) *Slot[T] {
-	if first >= end {
-		return nil
+// addHole adds the numbers from first to below end, except those that have a slot. It returns the lowest new slot, or nil.
+func (q *Queue[T]) addHole(now time.Time, first, end uint64) (lowest *Slot[T]) {
+	for first < end {
+		i, taken := q.find(first)
+		if taken { // by a group that an earlier reader has left unfinished
+			first = q.slots[i].last + 1
+			continue
+		}
+		s := &Slot[T]{first: first, last: end - 1, frame: q.firstFrame(first), since: now, wait: q.Policy.Deadline}
+		s.fetchAt = now.Add(q.Policy.FetchAfter)
+		if i < len(q.slots) {
+			s.last = min(s.last, q.slots[i].first-1)
+		}
+		q.slots = slices.Insert(q.slots, i, s)
+		lowest, first = cmp.Or(lowest, s), s.last+1
 	}
-	s := &Slot[T]{first: first, last: end - 1, since: now, wait: q.Policy.Deadline}
-	s.frame, s.fetchAt = q.firstFrame(first), now.Add(q.Policy.FetchAfter)
-	q.insert(s)
-	return s
+	return lowest
 }
 
 // find returns the position of the slot that has a group, or where it would be.

@@ -11,8 +11,9 @@ func (q *Queue[T]) Expect(now time.Time, group uint64) {
 	case !q.known:
 		q.known, q.low, q.top = true, group, group
 	case group < q.low && (q.Policy.Unordered || !q.begun):
-		hole := q.addHole(now, group, q.low)
-		hole.doubtful, hole.judged = q.Policy.Unordered, !q.Policy.Unordered
+		if hole := q.addHole(now, group, q.low); hole != nil {
+			hole.doubtful, hole.judged = q.Policy.Unordered, !q.Policy.Unordered
+		}
 		q.low = group
 	}
 }
