@@ -113,7 +113,7 @@ func TestLateLostAndStalledGroups(t *testing.T) {
 				got = append(got, sample.Group)
 			}
 		}
-		if !slices.Equal(got, []uint64{1, 2, 3, 5, 6, 7}) || skipped != 1 {
+		if !slices.Equal(got, []uint64{1, 2, 3, 5, 6, 7}) || skipped != 2 { // group 4, and the rest of 6
 			t.Errorf("groups %v, %d skipped", got, skipped)
 		}
 	})

@@ -69,7 +69,7 @@ func (e *Encoder) runOnce(ctx context.Context, w *moq.TrackWriter) error {
 	if err != nil {
 		return errors.Join(ErrSource, err)
 	}
-	defer in.sub.Close()
+	defer in.frames.Close()
 	out := groupWriter{Encoder: e, track: w}
 	defer out.endGroup()
 	var lost error

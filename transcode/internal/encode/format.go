@@ -77,7 +77,7 @@ func (e *Encoder) firstPictures(ctx context.Context) ([]Sample, error) {
 	if err != nil {
 		return nil, err
 	}
-	defer in.sub.Close()
+	defer in.frames.Close()
 	ctx, cancel := context.WithCancelCause(ctx)
 	defer cancel(nil)
 	timeout := time.AfterFunc(firstWait, func() { cancel(errors.New("it sends no video")) })
