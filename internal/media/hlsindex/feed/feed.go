@@ -4,10 +4,11 @@ package feed
 import (
 	"context"
 	"errors"
-	"sync"
+	"io"
 	"time"
 
 	"github.com/moqmesh/moqmesh/internal/media/hlsindex"
+	"github.com/moqmesh/moqmesh/internal/ordered"
 	"github.com/moqmesh/moqmesh/moq"
 )
 
@@ -30,12 +31,9 @@ const maxAge = 30 * time.Second
 
 func (s Source) key(track string) moq.TrackKey { return moq.TrackKey{Suffix: s.Suffix, Name: track} }
 
-func (s Source) subscribe(track string, priority uint8) (*moq.Subscription, error) {
-	b, key, err := s.locate(track)
-	if err != nil {
-		return nil, err
-	}
-	return b.Subscribe(key, moq.SubscribeOptions{Priority: priority, MaxAge: maxAge, Start: moq.Start{NoEarlier: true}}, nil)
+// newest are the options of a subscription that begins with the newest group.
+func newest(priority uint8) moq.SubscribeOptions {
+	return moq.SubscribeOptions{Priority: priority, MaxAge: maxAge, Start: moq.Start{NoEarlier: true}}
 }
 
 // Follow reads a track whose newest group makes the others obsolete. It calls take for each frame, one call at a time. It returns
@@ -45,54 +43,28 @@ func (s Source) Follow(ctx context.Context, track string, take func(group uint64
 }
 
 func (s Source) follow(ctx context.Context, track string, priority uint8, take func(group uint64, index int, frame []byte) error) error {
-	sub, err := s.subscribe(track, priority)
+	b, key, err := s.locate(track)
 	if err != nil {
 		return err
 	}
-	defer sub.Close()
-	ctx, fail := context.WithCancelCause(ctx)
-	defer fail(nil)
-	var reading sync.WaitGroup
-	var newest uint64
-	taken := 0 // frames of that group, which can be reset and sent again
-	stop := func() {}
-	for begun := false; ; begun = true {
-		g, ok, err := sub.NextGroup(ctx)
-		if ok && begun && g.Sequence() < newest {
-			continue
-		}
-		if ok || err != nil { // otherwise the last group is read to its end
-			stop()
-		}
-		reading.Wait()
-		if ctx.Err() != nil {
+	frames, err := ordered.Subscribe(b, key, newest(priority), ordered.Options{Policy: ordered.Policy{Stall: ordered.AtOnce}, Prompt: true})
+	if err != nil {
+		return err
+	}
+	defer frames.Close()
+	for {
+		switch item, err := frames.Next(ctx); {
+		case ctx.Err() != nil:
 			return context.Cause(ctx)
-		}
-		if !ok {
+		case errors.Is(err, io.EOF):
+			return nil
+		case err != nil:
 			return err
-		}
-		if g.Sequence() > newest {
-			taken = 0
-		}
-		current, cancel := context.WithCancel(ctx)
-		newest, stop = g.Sequence(), cancel
-		reading.Go(func() {
-			defer cancel()
-			for index := 0; ; index++ {
-				f, ok, _ := g.ReadFrame(current) // the next group restates what this one loses
-				if !ok {
-					return
-				}
-				if index < taken {
-					continue
-				}
-				taken++
-				if err := take(g.Sequence(), index, f.Payload); err != nil {
-					fail(err)
-					return
-				}
+		case item.Kind == ordered.IsFrame: // the next group restates what a gap has lost
+			if err := take(item.Group, item.Index, item.Payload); err != nil {
+				return err
 			}
-		})
+		}
 	}
 }
 

@@ -18,8 +18,6 @@ import (
 )
 
 const (
-	// groupTimeout is how long a group may bring nothing after a later one has arrived.
-	groupTimeout = 2 * time.Second
 	// drainTimeout is how long tracks may go on after the catalog has ended.
 	drainTimeout = 3 * time.Second
 	// leaveTimeout is the same for a track that has left the catalog, which overtakes its last frames.
@@ -158,8 +156,12 @@ func (x *indexer) readTrack(ctx context.Context, t hlsindex.Track, init *cmaf.In
 	if !ok {
 		group, ok = track.First(ctx, 0)
 	}
-	for ; ok; frame = 0 {
-		group, ok = track.First(ctx, x.readFrom(ctx, track, t.Name, init, group, frame)+1)
+	if ok {
+		for f, err := range track.AllFrames(ctx, init, group, frame) {
+			if err == nil { // otherwise the author notices what is missing, and lists a gap
+				x.add(ctx, t.Name, f.Frame, (f.Timestamp - hlsindex.Time(f.PTS, init.Timescale)).Truncate(time.Millisecond))
+			}
+		}
 	}
 	if track.Refused() {
 		return false
@@ -168,48 +170,6 @@ func (x *indexer) readTrack(ctx context.Context, t hlsindex.Track, init *cmaf.In
 	defer x.mu.Unlock()
 	x.finished = track.Finished()
 	return true
-}
-
-// readFrom reads consecutive groups, and returns the number of the one at which that failed.
-func (x *indexer) readFrom(ctx context.Context, track *feed.Track, name string, init *cmaf.Init, group uint64, frame int) uint64 {
-	reading, stop := context.WithCancel(ctx)
-	var watching sync.WaitGroup
-	defer watching.Wait()
-	defer stop()
-	progress, first := make(chan uint64), group
-	watching.Go(func() {
-		defer stop()
-		watch(reading, track, first, progress)
-	})
-	for f, err := range track.Frames(reading, init, group, frame) {
-		if group = f.Group; err != nil {
-			break
-		}
-		x.add(ctx, name, f.Frame, (f.Timestamp - hlsindex.Time(f.PTS, init.Timescale)).Truncate(time.Millisecond))
-		select {
-		case progress <- group:
-		case <-reading.Done():
-		}
-	}
-	return group
-}
-
-// watch returns when the group that is being read stalls although the track goes on, or when ctx ends.
-func watch(ctx context.Context, track *feed.Track, group uint64, progress <-chan uint64) {
-	tick := time.NewTicker(groupTimeout / 2)
-	defer tick.Stop()
-	for stalled := 0; stalled <= 2; {
-		select {
-		case group = <-progress:
-			stalled = 0
-		case <-tick.C:
-			if track.Passed(group) {
-				stalled++
-			}
-		case <-ctx.Done():
-			return
-		}
-	}
 }
 
 func (x *indexer) add(ctx context.Context, track string, f hlsindex.Frame, skew time.Duration) {
