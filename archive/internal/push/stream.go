@@ -5,6 +5,7 @@ import (
 	"context"
 	"errors"
 	"fmt"
+	"io"
 	"slices"
 	"time"
 
@@ -12,13 +13,15 @@ import (
 
 	"github.com/moqmesh/moqmesh/internal/media/container"
 	"github.com/moqmesh/moqmesh/internal/media/hlsindex/feed"
+	"github.com/moqmesh/moqmesh/internal/ordered"
 	"github.com/moqmesh/moqmesh/moq"
-	"github.com/moqmesh/moqmesh/moq/client"
 )
 
 const (
 	// maxAge is how far a destination can fall behind before it loses groups.
 	maxAge = 10 * time.Second
+	// reorderWait is how long a group that was overtaken is awaited, and resendWait one that was reset.
+	reorderWait, resendWait = 3 * time.Second, time.Second
 	// maxWait is how long a sample waits for an earlier one of the other track.
 	maxWait = 500 * time.Millisecond
 	// maxKeyWait is how long audio waits for the key frame with which a source begins. After that, audio is discarded
@@ -142,27 +145,37 @@ func deliver[T any](ctx context.Context, to chan<- T, v T) {
 
 // subscribe calls take with each sample of a track. It returns nil when the track or ctx has ended.
 func (s *stream) subscribe(ctx context.Context, from feed.Source, t *track, start moq.Start, take func(sample)) error {
-	opts := moq.SubscribeOptions{Priority: 128, MaxAge: maxAge, Start: start}
+	policy := ordered.Policy{Deadline: reorderWait, Grace: resendWait}
+	if t.isTranscoded() { // where each packet of Opus is a group, some have no AAC
+		policy.Deadline = resendWait
+	}
+	key, wanted := moq.TrackKey{Suffix: from.Suffix, Name: t.Name}, moq.SubscribeOptions{Priority: 128, MaxAge: maxAge, Start: start}
+	frames, err := ordered.Subscribe(from.Broadcast, key, wanted, ordered.Options{Policy: policy})
+	if err != nil {
+		return err
+	}
+	defer frames.Close()
 	reader := container.NewReader(t.init)
-	var groups feed.GroupCount
-	for f, err := range client.Frames(ctx, from.Broadcast, moq.TrackKey{Suffix: from.Suffix, Name: t.Name}, opts) {
-		if ctx.Err() != nil {
-			break
-		} else if err != nil {
+	for begun := false; ; {
+		switch f, err := frames.Next(ctx); {
+		case ctx.Err() != nil, errors.Is(err, io.EOF):
+			return nil
+		case err != nil:
 			return err
-		}
-		if groups.Skips(f.Group) && !t.isTranscoded() { // where each packet of Opus is a group, some have no AAC
-			s.warn("groups are missing from a restream", "track", t.Name, "cure", "check the bandwidth from the relay and to the destination")
-		}
-		samples, err := reader.Samples(nil, container.Frame{Index: f.Index, Timestamp: f.Timestamp, Timescale: f.Timescale, Payload: f.Payload})
-		if err != nil {
-			s.warn("damaged frame skipped", "track", t.Name, "group", f.Group, "err", err)
-		}
-		for _, one := range samples {
-			take(sample{one, f.Group})
+		case f.Kind == ordered.IsGap && begun && !f.Gap.Doubtful && !t.isTranscoded():
+			s.warn("groups are missing from a restream", "track", t.Name, "reason", f.Gap.Reason.String(),
+				"cure", "check the bandwidth from the relay and to the destination")
+		case f.Kind == ordered.IsFrame:
+			begun = true
+			samples, err := reader.Samples(nil, container.Frame{Index: f.Index, Timestamp: f.Timestamp, Timescale: f.Timescale, Payload: f.Payload})
+			if err != nil {
+				s.warn("damaged frame skipped", "track", t.Name, "group", f.Group, "err", err)
+			}
+			for _, one := range samples {
+				take(sample{one, f.Group})
+			}
 		}
 	}
-	return nil
 }
 
 // expectNext notes a catalog, in place of one that still waits.
