@@ -6,144 +6,94 @@ import (
 	"time"
 
 	"github.com/moqmesh/moqmesh/archive/internal/store"
+	"github.com/moqmesh/moqmesh/internal/ordered"
 	"github.com/moqmesh/moqmesh/internal/timing"
-	"github.com/moqmesh/moqmesh/moq"
 )
 
 const (
-	// healPriority puts fetches behind the live groups of every track.
-	healPriority = 0
-	// A group is fetched this often, for this long each time, and with this wait in between.
-	fetchAttempts, fetchTimeout, fetchWait = 3, time.Minute, 2 * time.Second
 	// writeWait is the wait before a failed write is repeated, as on a full disk while retention makes room.
 	writeWait = 250 * time.Millisecond
+	// maxLookups is the widest gap whose groups are looked for in the store. An earlier copy may have stored them.
+	maxLookups = 16
 )
 
 // errUnwritten means that the store has refused a record for too long.
 var errUnwritten = errors.New("the group could not be written")
 
-// frameReader is what a copy needs of a [moq.GroupReader].
-type frameReader interface {
-	ReadFrame(context.Context) (f moq.Frame, ok bool, err error)
-	First() int
+// groupStore stores the frames that a track's recording lacks.
+type groupStore struct {
+	w     *store.Writer
+	heard func()         // is called for each frame that is stored
+	open  map[uint64]int // the groups that are prepared for writing, and how many frames of each are stored
 }
 
-// datagram reads as a group of one frame.
-type datagram struct {
-	frame moq.Frame
-	read  bool
-}
-
-func (d *datagram) ReadFrame(context.Context) (moq.Frame, bool, error) {
-	first := !d.read
-	d.read = true
-	return d.frame, first, nil
-}
-
-func (*datagram) First() int { return 0 }
-
-// groupCopy stores the frames of a group that the store lacks.
-type groupCopy struct {
-	track  *moq.Track
-	w      *store.Writer
-	limit  fetchLimit
-	group  uint64
-	stored int    // frames
-	heard  func() // is called for each
-}
-
-// outcome is how the copy of a group has ended.
-type outcome int
-
-const (
-	whole       outcome = iota
-	cut                 // its rest is lost
-	absent              // no frame of it could be had
-	interrupted         // by the end of the track or the context; the next copy can continue it
-)
-
-// copy reads live, if that is not nil, and fetches the rest.
-func (g *groupCopy) copy(ctx context.Context, live frameReader) outcome {
-	stored, isWhole, err := g.w.Resume(ctx, g.group)
-	if isWhole {
-		return whole
+// prepare opens a group unless it is open, and returns how many of its frames are stored. whole: it needs nothing.
+func (g *groupStore) prepare(ctx context.Context, group uint64) (stored int, whole bool, err error) {
+	stored, ok := g.open[group]
+	if ok {
+		return stored, false, nil
 	}
-	defer g.w.Leave(g.group)
-	if g.stored = stored; err == nil {
-		err = g.complete(ctx, live)
+	if stored, whole, err = g.w.Resume(ctx, group); err == nil && !whole {
+		g.open[group] = stored
 	}
+	return stored, whole, err
+}
+
+// add stores a frame or the end of a group, and reports whether more of that group is wanted.
+func (g *groupStore) add(ctx context.Context, item ordered.Item) (more bool) {
+	stored, whole, err := g.prepare(ctx, item.Group)
 	switch {
-	case err == nil:
-		return whole
-	case g.track.Err() != nil || ctx.Err() != nil && context.Cause(ctx) != errTooManyGroups:
-		return interrupted
-	case g.stored == 0:
-		return absent
+	case whole:
+		return false
+	case err != nil:
+	case item.Kind == ordered.IsGroupEnd:
+		if err = persist(ctx, func() error { return g.w.Finish(item.Group, true) }); err == nil {
+			delete(g.open, item.Group)
+		}
+	case item.Index > stored:
+		err = errors.New("the group lacks its first frames")
+	case item.Index == stored:
+		if err = persist(ctx, func() error { return g.w.Append(item.Group, item.Frame) }); err == nil {
+			g.open[item.Group]++
+			g.heard()
+		}
 	}
-	g.w.Lose(store.Gap{From: g.group, To: g.group})
-	if g.w.Finish(g.group, false) != nil {
-		g.w.Abandon(g.group)
+	if err != nil && ctx.Err() == nil { // otherwise the next copy continues the group
+		g.cut(item.Group)
 	}
-	return cut
+	return err == nil
 }
 
-func (g *groupCopy) complete(ctx context.Context, live frameReader) (err error) {
-	if live != nil {
-		if err = g.read(ctx, live); err == nil || err == errUnwritten {
-			return err
-		}
+// lose notes the groups of a gap as lost, unless they are stored.
+func (g *groupStore) lose(ctx context.Context, gap ordered.Gap) {
+	if gap.Reason == ordered.Unused {
+		return
 	}
-	for attempt := 1; ; attempt++ {
-		err = g.fetch(ctx)
-		final := err == errUnwritten || err == errFetchesBusy || errors.Is(err, moq.ErrNotFound) || errors.Is(err, moq.ErrExpired)
-		if err == nil || final || attempt == fetchAttempts {
-			return err
-		}
-		if err := timing.Sleep(ctx, fetchWait); err != nil {
-			return err
+	if gap.Last-gap.First >= maxLookups {
+		g.w.Lose(store.Gap{From: gap.First, To: gap.Last})
+		return
+	}
+	for i := range gap.Last - gap.First + 1 {
+		if _, whole, _ := g.prepare(ctx, gap.First+i); !whole { // the store logs its errors
+			g.cut(gap.First + i)
 		}
 	}
 }
 
-// fetch asks for the group from its first frame, which every version of the protocols can.
-func (g *groupCopy) fetch(ctx context.Context) error {
-	if ctx.Err() != nil {
-		return context.Cause(ctx)
+// cut notes a group as lost, and ends what is stored of it.
+func (g *groupStore) cut(group uint64) {
+	g.w.Lose(store.Gap{From: group, To: group})
+	if g.open[group] > 0 && g.w.Finish(group, false) != nil {
+		g.w.Abandon(group)
 	}
-	release, err := g.limit.acquire(ctx)
-	if err != nil {
-		return err
-	}
-	defer release()
-	ctx, cancel := context.WithTimeout(ctx, fetchTimeout)
-	defer cancel()
-	fetched, err := g.track.Fetch(ctx, g.group, 0, healPriority)
-	if err != nil {
-		return err
-	}
-	defer fetched.Close()
-	return g.read(ctx, fetched)
+	g.w.Leave(group)
+	delete(g.open, group)
 }
 
-func (g *groupCopy) read(ctx context.Context, r frameReader) error {
-	if r.First() > g.stored {
-		return errors.New("the group lacks its first frames")
-	}
-	for index := r.First(); ; index++ {
-		f, ok, err := r.ReadFrame(ctx)
-		switch {
-		case err != nil:
-			return err
-		case !ok:
-			return persist(ctx, func() error { return g.w.Finish(g.group, true) })
-		case index < g.stored:
-			continue
-		}
-		if err := persist(ctx, func() error { return g.w.Append(g.group, f) }); err != nil {
-			return err
-		}
-		g.stored++
-		g.heard()
+// leave leaves the open groups to the next copy.
+func (g *groupStore) leave() {
+	for group := range g.open {
+		g.w.Leave(group)
 	}
 }
 

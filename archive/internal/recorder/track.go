@@ -5,12 +5,13 @@ import (
 	"context"
 	"errors"
 	"fmt"
-	"maps"
-	"slices"
+	"io"
 	"sync"
 	"time"
 
 	"github.com/moqmesh/moqmesh/archive/internal/store"
+	"github.com/moqmesh/moqmesh/internal/ordered"
+	"github.com/moqmesh/moqmesh/internal/timing"
 	"github.com/moqmesh/moqmesh/moq"
 )
 
@@ -19,11 +20,17 @@ const (
 	maxAge = store.Recent
 	// maxGroups is how many groups of a track are copied at a time.
 	maxGroups = 256
+	// reorderWait is how long a group may take to follow those that have overtaken it, before it is fetched.
+	reorderWait = 2 * time.Second
+	// resendWait is how long a group that has broken off, and cannot be fetched, stays open in case it is sent again.
+	resendWait = time.Second
+	// healPriority puts fetches behind the live groups of every track.
+	healPriority = 0
+	// A group is fetched this often, for this long each time, and with this wait in between.
+	fetchAttempts, fetchTimeout, fetchWait = 3, time.Minute, 2 * time.Second
 )
 
-var errTooManyGroups = errors.New("too many groups are open")
-
-// trackCopy copies a track from one subscription. Each group gets a goroutine, since groups overlap and may never end.
+// trackCopy copies a track from one subscription.
 type trackCopy struct {
 	broadcast *moq.Broadcast
 	run       *store.Run
@@ -35,24 +42,9 @@ type trackCopy struct {
 	generated bool         // by the archive itself
 	returned  bool         // the run was off the air, so the groups since its last copy are not missing
 
-	floor uint64 // no lower group is stored
-	track *moq.Track
-	w     *store.Writer
-
-	// One goroutine owns these.
-	holes    holes
-	pending  []uint64 // incomplete groups of an earlier copy
-	copying  map[uint64]context.CancelCauseFunc
-	overtook map[uint64]frameReader // groups that have arrived while they were being copied, as by a fetch that may yet fail
-	fetching int
-	work     sync.WaitGroup
-	donec    chan groupResult
-}
-
-type groupResult struct {
-	group   uint64
-	fetched bool
-	outcome outcome
+	floor  uint64 // no lower group is stored
+	frames *ordered.Reader
+	w      *store.Writer
 }
 
 // copy returns nil once the track has ended and all that can be had of it is stored.
@@ -76,25 +68,22 @@ func (c *trackCopy) copy(ctx context.Context) error {
 	if c.floor > opts.Start.Group {
 		opts.Start = moq.Start{Kind: moq.StartAt, Group: c.floor}
 	}
-	wakec := make(chan struct{}, 1)
-	sub, err := c.broadcast.Subscribe(moq.TrackKey{Name: c.name}, opts, func() { signal(wakec) })
-	if err != nil {
+	if c.frames, err = ordered.Subscribe(c.broadcast, moq.TrackKey{Name: c.name}, opts, c.options()); err != nil {
 		return err
 	}
-	defer sub.Close()
+	defer c.frames.Close()
 	release()
-	c.track = sub.Track()
-	info, err := c.track.Info(ctx)
+	track := c.frames.Track()
+	info, err := track.Info(ctx)
 	if err != nil {
 		return err
 	}
-	opts.Priority = info.Priority
-	sub.Update(opts)
+	c.frames.SetPriority(info.Priority)
 	if resumed && c.prove {
 		proving, cancel := context.WithTimeout(ctx, proofTimeout)
 		same := stillHas(proving, c.broadcast, recorded)
 		if cancel(); !same {
-			return cmp.Or(ctx.Err(), c.track.Err(), errRenumbered)
+			return cmp.Or(ctx.Err(), track.Err(), errRenumbered)
 		}
 	}
 	if c.w, err = c.run.Record(c.name, info); errors.Is(err, store.ErrOtherTrack) {
@@ -110,7 +99,7 @@ func (c *trackCopy) copy(ctx context.Context) error {
 		c.recall(ctx)
 	}
 	c.recallPending(ctx)
-	return c.loop(ctx, sub, wakec)
+	return c.loop(ctx)
 }
 
 // recall finds the groups that earlier copies have missed in their last minutes.
@@ -119,138 +108,67 @@ func (c *trackCopy) recall(ctx context.Context) {
 	groups, _ := c.w.Groups(ctx, store.Query{Pages: func(e store.Extent) bool { return e.Last >= since }}) // the store logs its errors
 	for _, g := range groups {
 		if g.Date >= since && g.Number >= c.floor {
-			c.holes.saw(time.Now(), g.Number)
+			c.frames.Have(g.Number)
 		}
 	}
-	c.holes.forget(c.w.Gaps())
+	for _, gap := range c.w.Gaps() {
+		c.frames.Forget(gap.From, gap.To)
+	}
 }
 
 // recallPending finds the groups that earlier copies have left incomplete.
 func (c *trackCopy) recallPending(ctx context.Context) {
 	for _, group := range c.w.Pending() {
 		if group >= c.floor {
-			c.pending = append(c.pending, group)
+			c.frames.Unfinished(group)
 		} else if _, _, err := c.w.Resume(ctx, group); err != nil || c.w.Finish(group, false) != nil { // recording was switched off in it
 			c.w.Abandon(group)
 		}
 	}
 }
 
-func (c *trackCopy) loop(ctx context.Context, sub *moq.Subscription, wakec <-chan struct{}) error {
-	c.copying, c.donec = make(map[uint64]context.CancelCauseFunc), make(chan groupResult, maxGroups)
-	c.overtook = make(map[uint64]frameReader)
+// options are those of the reader. Groups overlap and may never end, so it takes them side by side. One that cannot be fetched
+// may still come late, and is lost only after [Patience].
+func (c *trackCopy) options() ordered.Options {
+	policy := ordered.Policy{
+		Deadline: Patience, Grace: resendWait, Unordered: true, MaxOpen: maxGroups, Repeats: true,
+		Fetches: maxBroadcastFetches, FetchAfter: reorderWait, Retries: fetchAttempts - 1, RetryAfter: fetchWait,
+	}
+	return ordered.Options{
+		Policy: policy, Floor: c.floor, Datagrams: true, FetchPriority: healPriority, FetchTimeout: fetchTimeout, Admit: c.limit.acquire,
+	}
+}
+
+// loop stores what the reader brings.
+func (c *trackCopy) loop(ctx context.Context) error {
+	var syncing sync.WaitGroup
+	defer syncing.Wait()
 	ctx, cancel := context.WithCancel(ctx)
-	defer c.noteLost(true)
-	defer c.work.Wait()
 	defer cancel()
-	tick := time.NewTicker(time.Second)
-	defer tick.Stop()
-	for began, blocked := time.Now(), false; ; {
-		c.takeNew(ctx, sub)
-		if first, stated, ok := sub.First(); ok && stated {
-			c.holes.expectFrom(time.Now(), max(first, c.floor))
-		}
-		end, _, complete, err := sub.End()
-		if err != nil {
-			return err
-		}
-		if complete {
-			c.holes.saw(time.Now(), end) // as if the group after the last had come
-		}
-		c.heal(ctx, complete, complete || time.Since(began) >= reorderWait)
-		if complete && len(c.copying) == 0 {
-			return nil
-		}
-		select {
-		case <-wakec:
-		case result := <-c.donec:
-			c.settle(ctx, result)
-			blocked = false
-		case <-tick.C:
-			c.noteLost(false)
+	syncing.Go(func() {
+		for range timing.Ticks(ctx, time.Second) {
 			_ = c.w.Advance() // the store logs its errors
-			if blocked {      // by groups that never end
-				c.copying[slices.Min(slices.Collect(maps.Keys(c.copying)))](errTooManyGroups)
-			}
-			blocked = len(c.copying) == maxGroups
-		case <-ctx.Done():
-			return context.Cause(ctx)
 		}
-	}
-}
-
-// takeNew starts to copy the groups and datagrams that the subscription has brought.
-func (c *trackCopy) takeNew(ctx context.Context, sub *moq.Subscription) {
-	for len(c.copying) < maxGroups {
-		if r, ok := sub.Next(); ok {
-			c.take(ctx, r.Sequence(), &r)
-		} else if d, ok := sub.NextDatagram(); ok {
-			c.take(ctx, d.Sequence, &datagram{frame: moq.Frame{Timestamp: d.Timestamp, Payload: d.Payload}})
-		} else {
-			return
-		}
-	}
-}
-
-func (c *trackCopy) take(ctx context.Context, group uint64, live frameReader) {
-	if group >= c.floor {
-		c.holes.saw(time.Now(), group)
-		c.start(ctx, group, live)
-	}
-}
-
-// heal fetches the groups that are due. With all, every missing one is; with pending, so are those of an earlier copy.
-func (c *trackCopy) heal(ctx context.Context, all, pending bool) {
-	for c.fetching < maxBroadcastFetches && len(c.copying) < maxGroups {
-		if pending && len(c.pending) > 0 {
-			c.start(ctx, c.pending[0], nil)
-			c.pending = c.pending[1:]
-		} else if group, ok := c.holes.take(time.Now(), all); ok {
-			c.start(ctx, group, nil)
-		} else {
-			return
-		}
-	}
-}
-
-// start copies a group from live, or fetches it if that is nil, unless it is being copied already.
-func (c *trackCopy) start(ctx context.Context, group uint64, live frameReader) {
-	if c.copying[group] != nil {
-		if live != nil {
-			c.overtook[group] = live
-		}
-		return
-	}
-	ctx, cancel := context.WithCancelCause(ctx)
-	if c.copying[group] = cancel; live == nil {
-		c.fetching++
-	}
-	c.work.Go(func() {
-		defer cancel(nil)
-		g := groupCopy{track: c.track, w: c.w, limit: c.limit, group: group, heard: c.heard}
-		c.donec <- groupResult{group, live == nil, g.copy(ctx, live)}
 	})
-}
-
-func (c *trackCopy) settle(ctx context.Context, result groupResult) {
-	if delete(c.copying, result.group); result.fetched {
-		c.fetching--
-	}
-	live := c.overtook[result.group]
-	delete(c.overtook, result.group)
-	switch {
-	case live != nil && result.outcome != whole:
-		c.start(ctx, result.group, live)
-	case result.outcome == absent:
-		c.holes.lacks(time.Now(), result.group)
-	case result.outcome == whole && result.fetched:
-		c.holes.found()
-	}
-}
-
-// noteLost stores the gaps that are final, or with all set, all that the publisher has refused.
-func (c *trackCopy) noteLost(all bool) {
-	for _, g := range c.holes.lost(time.Now(), all) {
-		c.w.Lose(g)
+	groups := groupStore{w: c.w, heard: c.heard, open: make(map[uint64]int)}
+	defer groups.leave()
+	for {
+		item, err := c.frames.Next(ctx)
+		if _, open := groups.open[item.Group]; err == nil && item.Kind != ordered.IsGap && !open {
+			err = context.Cause(ctx) // a copy that is stopped still stores what has arrived of its open groups
+		}
+		switch {
+		case errors.Is(err, io.EOF):
+			return nil
+		case err != nil:
+			for _, gap := range c.frames.Refused() {
+				groups.lose(ctx, gap)
+			}
+			return err
+		case item.Kind == ordered.IsGap:
+			groups.lose(ctx, item.Gap)
+		case !groups.add(ctx, item):
+			c.frames.Skip(item.Group)
+		}
 	}
 }
