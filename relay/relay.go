@@ -71,6 +71,7 @@ type Relay struct {
 	ownAuth  func(context.Context, auth.Request) (auth.Grant, error) // of Options; nil = auth decides
 	tally    *auth.Tally                                             // of the service at auth.url
 	scopes   scopes
+	closings closings
 	sessions *sessions.Table
 	accounts *accounts.Table
 

@@ -171,7 +171,7 @@ func (r *Relay) begin(s *sessions.Session, j *joining) (access session.Access, l
 	e, g := j.engine, j.grant
 	s.Log.Info("session accepted", "transport", s.Request.Transport, "proto", e.Protocol(),
 		"tier", g.Tier, "root", g.Root, "subject", g.Subject)
-	if r.scopes.closed(g) { // since it was authorised
+	if r.scopes.closed(g) || r.closings.missed(s.Started, g) { // since it was authorised
 		e.Close(session.CodeUnauthorized, string(token.Closed))
 	}
 	if leave, err = r.joinCluster(s, e, g, j.setup); err != nil {
