@@ -56,6 +56,61 @@ func TestOwnRoot(t *testing.T) {
 	}
 }
 
+// A program closes the sessions of one user, also one that is authorised but has no place yet.
+func TestCloseSessions(t *testing.T) {
+	all := token.Patterns{token.Everything}
+	asked, decided := make(chan struct{}), make(chan struct{})
+	n := startEmbedded(t, Options{Authorize: func(_ context.Context, r auth.Request) (auth.Grant, error) {
+		if r.Path == "/late" {
+			close(asked)
+			<-decided
+		}
+		return auth.Grant{Publish: all, Subscribe: all, Holder: r.Query}, nil
+	}})
+	banned, other := dial(t, n.url("https", "/?mallory")), dial(t, n.url("https", "/?alice"))
+	banned.publish(t, "mallory", "chat")
+	other.publish(t, "alice", "chat")
+	other.await(t, "mallory")
+	late := dial(t, n.url("https", "/late?mallory"))
+	<-asked
+	if closed := n.CloseSessions(func(g auth.Grant) bool { return g.Holder == "mallory" }); closed != 1 {
+		t.Errorf("%d sessions are closed at once, want 1", closed)
+	}
+	close(decided)
+	for _, err := range []error{banned.closedWith(t), late.closedWith(t)} {
+		if !client.Refused(err) {
+			t.Errorf("a session of the banned user ends with %v, want a refusal", err)
+		}
+	}
+	dial(t, n.url("https", "/?mallory")).await(t, "alice") // the other session goes on, and new ones are for Authorize to judge
+}
+
+// A publisher whose name is outside its grant is told so.
+func TestPublishOutsideGrant(t *testing.T) {
+	own, err := token.ParsePatterns([]string{"alice"})
+	if err != nil {
+		t.Fatal(err)
+	}
+	n := startEmbedded(t, Options{Authorize: func(context.Context, auth.Request) (auth.Grant, error) {
+		return auth.Grant{Publish: own}, nil
+	}})
+	for name, refused := range map[string]bool{"alice": false, "bob": true} {
+		p, err := client.Publish(bounded(t), n.url("tcp", "/"), name, nil)
+		if refused && client.Refused(err) {
+			continue // the refusal has overtaken Publish
+		} else if err != nil {
+			t.Fatal(err)
+		}
+		eventually(t, "a write shows the verdict", func() bool {
+			_, err := p.Track("chat").Write([]byte("hello"))
+			return client.Refused(err) == refused
+		})
+		if err := p.Close(); client.Refused(err) != refused || !refused && err != nil {
+			t.Errorf("Close of %s: %v", name, err)
+		}
+	}
+}
+
 // A program that leaves the loop of client.Subscribe ends its session without an error.
 func TestSubscriberLeavesCleanly(t *testing.T) {
 	n := start(t)

@@ -76,14 +76,14 @@ export class Publisher {
       const unreachable = (/** @type {unknown} */ error) => {
         if (++unreached === urls.length) fail(error);
       };
-      const all = { ...options, name: broadcast.name, publish: broadcast }, { signal } = this.#over;
+      const all = { ...options, name: broadcast.name, publish: broadcast, strict: true }, { signal } = this.#over;
       const kept = urls.map((url) => keepSession([url], all, signal, { opened, unreachable }));
       Promise.any(kept).catch(({ errors }) => fail(errors[0]));
     });
   }
 
   /** Returns a track, and creates it on first use. Create tracks right after publish: earlier readers are refused. Its
-   * write throws once all relays have refused the token.
+   * write throws once all relays have refused the token or the name.
    * @param {string} name @param {Parameters<Broadcast["track"]>[1]} [info] */
   track(name, info) {
     const track = this.#tracks.get(name) ?? this.#broadcast.track(name, info);

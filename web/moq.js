@@ -17,7 +17,7 @@ const ANNOUNCE = 1, SUBSCRIBE = 2, FETCH = 3, GOAWAY = 5, TRACK = 6; // bidirect
 const GROUP = 0, SETUP = 1; // unidirectional
 
 // SETUP's parameters (section 5), and the roles of those who only publish and only read.
-const ROLE = 3, HOP = 5, PUBLISHER = 1, SUBSCRIBER = 2;
+const ROLE = 3, HOP = 5, REQUIRED_PATH = 0x6d6d03, PUBLISHER = 1, SUBSCRIBER = 2;
 
 /** The code with which a relay resets a request for what does not exist (section 13). */
 const NOT_FOUND = 0x33;
@@ -222,13 +222,15 @@ export class Session {
     this.#transport.close({ closeCode: 0, reason: "" });
   }
 
-  /** For join: says who we are. */
-  async setup() {
+  /** For join: says who we are. @param {{ strict?: boolean }} [options] see connect */
+  async setup({ strict = false } = {}) {
+    const required = strict ? this.#published?.name : undefined;
     const writer = (await this.#transport.createUnidirectionalStream()).getWriter();
     await writer.write(new Writer().varint(SETUP).message((m) => {
-      m.varint(2);
+      m.varint(required === undefined ? 2 : 3);
       m.varint(ROLE).message((v) => v.varint(this.#published ? PUBLISHER : SUBSCRIBER));
       m.varint(HOP).message((v) => v.varint(this.#published?.hop ?? this.#hop));
+      if (required !== undefined) m.varint(REQUIRED_PATH).string(required);
     }).done());
     // Not awaited: that ends with the relay's acknowledgement, which a refusal travels with, and Chromium can crash if a page
     // opens a stream just as its session is closed.
@@ -444,11 +446,12 @@ async function each(stream, take) {
 
 /** Opens a session.
  * @param {string} url of the relay: https for WebTransport, ws or wss for a WebSocket
- * @param {{ hashes?: string[], webSocket?: string, delay?: number, publish?: import("./broadcast.js").Broadcast }} [options] hashes: SHA-256 of the
+ * @param {{ hashes?: string[], webSocket?: string, delay?: number, publish?: import("./broadcast.js").Broadcast, strict?: boolean }} [options] hashes: SHA-256 of the
  *   certificates to trust with WebTransport, in hex; none leaves it to the browser. webSocket: URL
  *   to try, too, once WebTransport has failed or delay milliseconds have passed; the first wins. By default
  *   it is the same place by wss, and for certificates that only their hash vouches for also by ws, if the relay is on
- *   this machine or the page itself came by http; "" = none. publish: makes it a session that publishes
+ *   this machine or the page itself came by http; "" = none. publish: makes it a session that publishes. strict: a moqmesh
+ *   relay closes it with the code 2 if the token does not allow the broadcast's name, which it otherwise ignores
  * @returns {Promise<Session>} */
 export async function connect(url, options) {
   return join(await (url.startsWith("ws") ? dial(url, VERSION) : openEither(url, options)), options);
@@ -456,9 +459,9 @@ export async function connect(url, options) {
 
 /** Opens a session on a transport that is there already, such as the chooser's.
  * @param {WebTransport | Connection} transport that speaks moq-lite-05
- * @param {{ publish?: import("./broadcast.js").Broadcast }} [options] see connect @returns {Promise<Session>} */
+ * @param {{ publish?: import("./broadcast.js").Broadcast, strict?: boolean }} [options] see connect @returns {Promise<Session>} */
 export async function join(transport, options) {
   const session = new Session(transport, options);
-  await session.setup();
+  await session.setup(options);
   return session;
 }

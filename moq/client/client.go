@@ -7,10 +7,13 @@
 //
 //	for frame, err := range client.Subscribe(ctx, "https://relay.example/room", "alice", "chat", nil) { … }
 //
+// Each frame that is younger than [Options.MaxAge] arrives once and in order, and [Frame.Gap] says what does not. To read
+// several tracks over one session, call [Connect].
+//
 // The URL can carry a token as ?jwt=. It begins with http:// if the relay generates its own certificate. With further
 // relays in [Options], both go on when one of them dies. With [Options.Renew] they outlast their token.
 //
-// Programs with many broadcasts or tracks share a session of their own: [Dial] opens one, and [Run] keeps one open. It
+// Programs that need more control have a session of their own: [Dial] opens one, and [Run] keeps one open. It
 // announces the broadcasts of its [moq.Origin] to the relay, and adds those of the relay to the origin. To publish, add
 // broadcasts to the origin ([moq.Origin.Publish]). To view, wait for them ([moq.Origin.Watch]) and subscribe to their
 // tracks. Programs that publish this way should call [Client.Shutdown] before they exit. [Relays] keeps sessions with
@@ -108,7 +111,8 @@ type Config struct {
 	// ExpireCache makes [Relays.Run] drop the groups in the cache of Origin that nobody reads any more.
 	ExpireCache bool
 
-	tokens *tokenKeeper // for Renew; shared by all sessions of a client
+	tokens       *tokenKeeper // for Renew; shared by all sessions of a client
+	requiredPath *string      // that of session.Config
 }
 
 func (c Config) withDefaults() Config {
@@ -189,7 +193,8 @@ func dialWith(ctx context.Context, url, token string, cfg Config) (*Client, erro
 		},
 		AssignedID: cfg.ServerID, LinkCost: cfg.LinkCost, Capacity: cfg.Capacity, Upstream: cfg.Upstream,
 		Limits: cfg.Limits, Counters: cfg.Counters, Log: cfg.Log, OnGoaway: cfg.OnGoaway, OnPayload: cfg.OnPayload, OnSent: cfg.OnSent,
-		IsLink: func() bool { return cfg.Link },
+		RequiredPath: cfg.requiredPath,
+		IsLink:       func() bool { return cfg.Link },
 		OnAnnounce: func() {
 			c.announced.Store(true)
 			if cfg.OnAnnounce != nil {

@@ -1,6 +1,7 @@
 package client
 
 import (
+	"cmp"
 	"context"
 	"crypto/tls"
 	"fmt"
@@ -11,17 +12,21 @@ import (
 	"github.com/moqmesh/moqmesh/moq"
 	"github.com/moqmesh/moqmesh/moq/session"
 	"github.com/moqmesh/moqmesh/moq/transport"
-	"github.com/moqmesh/moqmesh/moq/wire/lite"
 )
 
-// Options configure [Publish] and [Subscribe]. nil stands for the zero value.
+// Options configure [Publish], [Subscribe] and [Connect]. nil stands for the zero value.
 type Options struct {
 	// TLS says which relays to trust; nil = those whose certificate the system trusts.
 	TLS *tls.Config
 	// Log receives a warning for each failed attempt and lost session; nil discards them.
 	Log *slog.Logger
-	// MaxAge is how far behind the newest group, in media time, a subscriber still wants one; 0 = 5 s.
+	// MaxAge is how far behind the newest group, in media time, a subscriber still wants one, and a publisher keeps those
+	// of [Publisher.Track]; 0 = 5 s. The lower of the two counts, so set both to the longest outage that must lose nothing.
+	// Either side keeps at most 64 MiB.
 	MaxAge time.Duration
+	// Backlog makes a subscriber begin with the oldest group that is younger than MaxAge, also at a new publisher, and fetch
+	// those that its relay lacks. That can delay the first frame by a few seconds.
+	Backlog bool
 	// Prepare is called before a publisher's broadcast is announced, to create tracks that viewers expect at once.
 	Prepare func(*moq.Broadcast) error
 	// Unordered yields each frame as soon as it arrives, so frames of different groups can be interleaved.
@@ -40,6 +45,8 @@ type Options struct {
 	dial transport.DialConfig // tests set it, for a simulated network
 }
 
+func (o *Options) maxAge() time.Duration { return cmp.Or(o.MaxAge, 5*time.Second) }
+
 // simpleCache bounds the memory that Publish and Subscribe take for groups, in bytes.
 const simpleCache = 64 << 20
 
@@ -55,11 +62,13 @@ type connection struct {
 var errDone = fmt.Errorf("disconnected: %w", context.Canceled)
 
 // stayConnected connects to a relay, and again whenever the session is lost. It returns when the first session is up. The
-// context that it returns ends when there will be no more, and says why. The caller calls close.
-func stayConnected(ctx context.Context, url string, role lite.Role, opts *Options, expect ...string) (context.Context, *connection, error) {
+// context that it returns ends when there will be no more, and says why. cfg has what differs
+// between the roles. The caller calls close.
+func stayConnected(ctx context.Context, url string, cfg Config, opts *Options) (context.Context, *connection, error) {
 	u := &connection{origin: moq.NewOrigin(session.RandomID(), moq.NewCache(simpleCache))}
-	cfg := Config{Dial: opts.dial, Origin: u.origin, Role: role, Log: opts.Log, Expect: expect, FailUntrusted: true}
-	cfg.Dial.TLS, cfg.ExpireCache, cfg.Renew = opts.TLS, true, opts.Renew
+	cfg.Dial, cfg.Origin, cfg.Log, cfg.FailUntrusted = opts.dial, u.origin, opts.Log, true
+	cfg.Dial.TLS, cfg.Renew = opts.TLS, opts.Renew
+	cfg.ExpireCache = opts.maxAge() < moq.CacheExpiry // otherwise the cache would drop groups that are still wanted
 	var err error
 	if u.relays, err = NewRelays(append([]string{url}, opts.Relays...), cfg); err != nil {
 		return nil, nil, err

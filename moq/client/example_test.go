@@ -4,6 +4,7 @@ import (
 	"context"
 	"fmt"
 	"log"
+	"sync"
 	"time"
 
 	"github.com/moqmesh/moqmesh/moq"
@@ -35,11 +36,37 @@ func ExampleSubscribe() {
 		if err != nil {
 			log.Fatal(err)
 		}
+		if frame.Gap != nil {
+			log.Printf("messages are missing: %+v", *frame.Gap)
+		}
 		fmt.Printf("alice says %s\n", frame.Payload)
 	}
 }
 
-// Programs with many broadcasts or tracks share a session: what is in its origin is announced to the relay, and what the
+// Several tracks over one session. With MaxAge at both ends, they lose nothing in an outage of up to a minute.
+func ExampleConnect() {
+	ctx := context.Background()
+	room, err := client.Connect(ctx, "http://localhost:4443/room", &client.Options{MaxAge: time.Minute, Backlog: true})
+	if err != nil {
+		log.Fatal(err)
+	}
+	defer room.Close()
+	var reading sync.WaitGroup
+	defer reading.Wait()
+	for _, name := range []string{"alice", "bob"} {
+		reading.Go(func() {
+			for frame, err := range room.Subscribe(ctx, name, "chat") {
+				if err != nil {
+					log.Print(err)
+					return
+				}
+				fmt.Printf("%s says %s\n", name, frame.Payload)
+			}
+		})
+	}
+}
+
+// Programs that need more control have a session of their own: what is in its origin is announced to the relay, and what the
 // relay announces appears there.
 func ExampleDial() {
 	ctx, stop := context.WithCancel(context.Background())

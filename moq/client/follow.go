@@ -26,14 +26,24 @@ type Follower struct {
 	Unordered bool
 	// Repeats also hands on the frames that a new subscription brings again, for a reader that recognises them itself.
 	Repeats bool
+	// Fetch is that of [ReadOptions].
+	Fetch bool
 
 	broadcast *moq.Broadcast
+	backlog   bool // a new publisher is read from opts.Start on, not from its newest group
 	suffix    string
 	publisher uint64 // its hop id; 0 = the protocol does not say
 
 	mu       sync.Mutex // guards what follows
-	places   map[string]*place
+	tracks   map[string]*followed
 	failures int // attempts since the last new frame
+}
+
+// followed is what a [Follower] knows of one track.
+type followed struct {
+	place
+	continuity continuity
+	wentBack   bool // since the last frame, a subscription was ended with errSkipped
 }
 
 const (
@@ -47,6 +57,7 @@ const (
 var (
 	errReplaced   = fmt.Errorf("the broadcast was announced anew: %w", moq.ErrUnroutable)
 	errRenumbered = fmt.Errorf("the track has other group numbers: %w", moq.ErrCancelled)
+	errSkipped    = fmt.Errorf("the track continues beyond the reader's place: %w", moq.ErrCancelled)
 )
 
 // Find is [Find] for the name. replaced: the broadcast is known to have another publisher than the one before.
@@ -87,7 +98,7 @@ func (f *Follower) current() (b *moq.Broadcast, suffix string, publisher uint64)
 func (f *Follower) changePublisher(former uint64) {
 	f.mu.Lock()
 	defer f.mu.Unlock()
-	for _, p := range f.places {
+	for _, p := range f.tracks {
 		p.changePublisher(former, f.publisher)
 	}
 }
@@ -95,7 +106,7 @@ func (f *Follower) changePublisher(former uint64) {
 func (f *Follower) lose() {
 	f.mu.Lock()
 	defer f.mu.Unlock()
-	for _, p := range f.places {
+	for _, p := range f.tracks {
 		p.lose()
 	}
 }
@@ -121,8 +132,17 @@ func (f *Follower) read(ctx context.Context, track string, opts moq.SubscribeOpt
 			}
 		})
 	}
-	p := f.place(track)
-	opts.Start = p.start(opts.Start, f.Unordered)
+	p := f.track(track)
+	if anew := p.lost && !p.same && f.publisher != 0; !anew || !f.backlog {
+		opts.Start = p.start(opts.Start, f.Unordered)
+	}
+	p.continuity.reported = nil // this subscription may yet bring it
+	how := ReadOptions{Unordered: f.Unordered, Fetch: f.Fetch, OnGap: func(g Gap) { p.continuity.report(g, f.Unordered) }}
+	how.onEnd = func(group uint64) {
+		if !p.lost {
+			p.continuity.ended(group)
+		}
+	}
 	resuming, began := !p.lost && len(p.groups) > 0, time.Now() // until the first frame
 	b, key, identified := f.broadcast, moq.TrackKey{Suffix: f.suffix, Name: track}, f.publisher != 0
 	giveUp := time.AfterFunc(moq.Unlimited, func() {
@@ -134,13 +154,22 @@ func (f *Follower) read(ctx context.Context, track string, opts moq.SubscribeOpt
 	if resuming {
 		giveUp.Reset(resumeWait - p.stuck)
 	}
-	err := read(ctx, b, key, opts, ReadOptions{Unordered: f.Unordered}, func(frame Frame) error {
+	err := read(ctx, b, key, opts, how, func(frame Frame) error {
 		v := p.judge(frame)
 		unproven := resuming && f.publisher == 0 && !f.Unordered && v != repeated
 		if resuming = false; unproven || v == foreign && !p.lost {
 			return errRenumbered
 		}
 		giveUp.Stop()
+		// The relay had nothing at our place, perhaps because its own route was down. Now that it delivers, ask once more.
+		if f.Fetch && p.lost && p.same && v == fresh && !p.wentBack && p.continuity.skips(frame) {
+			p.lost, p.wentBack = false, true
+			return errSkipped
+		}
+		if v != repeated {
+			renumbered := p.lost && (!p.same || frame.Group <= p.newest && frame.Index == 0)
+			frame.Gap, p.wentBack = p.continuity.pass(frame, renumbered, f.Unordered), false
+		}
 		p.pass(time.Now(), frame, v)
 		p.same = identified
 		if v != repeated {
@@ -176,16 +205,16 @@ func hasGroupAfter(b *moq.Broadcast, key moq.TrackKey, group uint64) bool {
 	return ok && largest > group
 }
 
-func (f *Follower) place(track string) *place {
+func (f *Follower) track(name string) *followed {
 	f.mu.Lock()
 	defer f.mu.Unlock()
-	if f.places == nil {
-		f.places = make(map[string]*place)
+	if f.tracks == nil {
+		f.tracks = make(map[string]*followed)
 	}
-	if f.places[track] == nil {
-		f.places[track] = new(place)
+	if f.tracks[name] == nil {
+		f.tracks[name] = new(followed)
 	}
-	return f.places[track]
+	return f.tracks[name]
 }
 
 func (f *Follower) progress() {

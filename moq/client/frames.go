@@ -18,6 +18,9 @@ type Frame struct {
 	Timescale uint64 // units of the timestamp in a second
 	Group     uint64 // number of its group within the track
 	Index     int    // within the group
+	// Gap is what is missing directly before this frame; nil = nothing. [Subscribe] and [Follower] set it. With Unordered it
+	// spans the groups that were given up since the last frame, and may include some that have arrived.
+	Gap *Gap
 }
 
 // Frames subscribes to a track of b and yields each frame once, in order, until the track ends, followed by the error
@@ -43,6 +46,8 @@ type ReadOptions struct {
 	// OnGap is called for whatever is given up, between the frames and in their goroutine; nil = nobody is told. A group
 	// that arrives after all is still yielded if no later one has been, or with Unordered.
 	OnGap func(Gap)
+
+	onEnd func(group uint64) // is called after the last frame of a complete group; can be nil
 }
 
 // Frames is [Frames] with options.
@@ -108,12 +113,20 @@ func read(ctx context.Context, b *moq.Broadcast, key moq.TrackKey, opts moq.Subs
 			return err
 		case item.Kind == ordered.IsGap:
 			how.report(gapOf(item.Gap))
+		case item.Kind == ordered.IsGroupEnd:
+			how.ended(item.Group)
 		case item.Kind == ordered.IsFrame:
 			f := Frame{Frame: item.Frame, Timescale: item.Timescale, Group: item.Group, Index: item.Index}
 			if err := frame(f); err != nil {
 				return err
 			}
 		}
+	}
+}
+
+func (o ReadOptions) ended(group uint64) {
+	if o.onEnd != nil {
+		o.onEnd(group)
 	}
 }
 

@@ -24,6 +24,11 @@ const (
 	// GapUnused numbers are no loss, as far as the reader can tell: the publisher does not count up by one. The reader
 	// concludes that after three gaps in a row, and then no longer waits.
 	GapUnused GapReason = "unused"
+	// GapBeforeStart groups precede the first that a reader gets. Only [Frame.Gap] has this reason.
+	GapBeforeStart GapReason = "before-start"
+	// GapNewPublisher means that another publisher has taken over, with numbers of its own, so nobody can tell what is
+	// missing. First and Last are the group with which the track continues. Only [Frame.Gap] has this reason.
+	GapNewPublisher GapReason = "new-publisher"
 )
 
 func gapOf(g ordered.Gap) Gap {

@@ -16,14 +16,15 @@ type Publisher struct {
 	connection *connection
 	broadcast  *moq.Broadcast
 	began      time.Time // where timestamps are zero
+	maxAge     time.Duration
 
 	mu     sync.Mutex // guards tracks
 	tracks map[string]*Track
 }
 
 // Publish connects to the relay at url and announces a broadcast there. It waits for the relay, and connects again when
-// the session is lost, until ctx ends or [Publisher.Close] is called. A relay may refuse the token only after Publish has
-// returned; writes, Wanted and Close then fail.
+// the session is lost, until ctx ends or [Publisher.Close] is called. A relay may refuse the token, or the name, only
+// after Publish has returned; writes, Wanted and Close then fail with an error for which [Refused] is true.
 func Publish(ctx context.Context, url, name string, opts *Options) (*Publisher, error) {
 	name, err := wire.ParsePath(name)
 	if err != nil {
@@ -32,11 +33,12 @@ func Publish(ctx context.Context, url, name string, opts *Options) (*Publisher, 
 	if opts == nil {
 		opts = new(Options)
 	}
-	ctx, u, err := stayConnected(ctx, url, lite.RolePublisher, opts)
+	ctx, u, err := stayConnected(ctx, url, Config{Role: lite.RolePublisher, requiredPath: &name}, opts)
 	if err != nil {
 		return nil, err
 	}
 	p := &Publisher{connection: u, broadcast: moq.NewBroadcast(u.origin.Cache(), nil), began: time.Now(), tracks: make(map[string]*Track)}
+	p.maxAge = opts.maxAge()
 	if opts.Prepare != nil {
 		if err := opts.Prepare(p.broadcast); err != nil {
 			u.close()
@@ -84,13 +86,14 @@ func (p *Publisher) Track(name string) *Track {
 	t := p.tracks[name]
 	if t == nil {
 		t = &Track{began: p.began}
-		t.w, t.err = p.broadcast.Create(name, moq.TrackInfo{Priority: 128, MaxAge: 5 * time.Second, Timescale: 1_000_000})
+		t.w, t.err = p.broadcast.Create(name, moq.TrackInfo{Priority: 128, MaxAge: p.maxAge, Timescale: 1_000_000})
 		p.tracks[name] = t
 	}
 	return t
 }
 
-// Track is a sequence of groups. Viewers join at the start of a group, and miss whole groups if they cannot keep up.
+// Track is a sequence of groups. Viewers join at the start of a group, and miss those that are older than
+// [Options.MaxAge].
 type Track struct {
 	w     *moq.TrackWriter
 	err   error // why there is none

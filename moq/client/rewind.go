@@ -74,7 +74,11 @@ func readFetched(ctx context.Context, t *moq.Track, f *moq.Fetched, next Frame, 
 			continue
 		}
 		f.Close()
-		if failures++; err == nil || ctx.Err() != nil || failures > maxRefetches {
+		if err == nil {
+			how.ended(next.Group)
+			return nil
+		}
+		if failures++; ctx.Err() != nil || failures > maxRefetches {
 			return err
 		}
 		if f, err = rewind.Open(ctx, t, next.Group, 0, opts.Priority); errors.Is(err, moq.ErrNotFound) {

@@ -23,8 +23,8 @@ const STABLE = 5000;
  * @property {string[]} [hashes] SHA-256 of the certificates to trust with WebTransport, in hex
  * @property {() => string | Promise<string>} [token] supplies the token for each new session, in place of the URL's */
 
-/** @typedef {ConnectOptions & { name: string, publish?: import("../broadcast.js").Broadcast }} Options name: of a
- *   broadcast that the sessions may use */
+/** @typedef {ConnectOptions & { name: string, publish?: import("../broadcast.js").Broadcast, strict?: boolean }} Options
+ *   those of connect, and the name of a broadcast that the sessions may use */
 
 /** Keeps a session with one of the relays open, trying them in turn, until the signal aborts. It throws if all relays in
  * a row refuse the token, with the name NotAllowedError.
@@ -47,7 +47,7 @@ export async function keepSession(urls, options, signal, { opened, unreachable }
     } catch (err) {
       if (!reached && attempt === urls.length - 1) unreachable(err);
     }
-    if (refusals >= urls.length) throw Object.assign(new Error("the relay refuses the token"), { name: "NotAllowedError" });
+    if (refusals >= urls.length) throw Object.assign(new Error("the token does not allow this"), { name: "NotAllowedError" });
     if (performance.now() - began >= STABLE) wait = FIRST_RETRY;
     if (!last) continue;
     await clock.sleep(Math.max(wait, retry) * (1 + clock.random() / 5), signal);

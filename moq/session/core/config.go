@@ -23,6 +23,9 @@ type Config struct {
 	Legacy []lite.Version
 	// Setup is what we send in our SETUP.
 	Setup lite.Setup
+	// RequiredPath is a path that a client has come to publish; nil = it names none. From moq-lite-05 on, a moqmesh relay
+	// closes the session as unauthorized if the grant does not allow it.
+	RequiredPath *string
 	// AssignedID identifies the peer if its protocol has no hop ids. It must be unique in this
 	// process; 0 chooses one at random.
 	AssignedID uint64

@@ -37,7 +37,7 @@ func (s *Session) handshake(ctx context.Context) error {
 	case s.v == 0:
 		return s.offerLegacy(ctx)
 	case !s.v.HasSetup():
-		s.setPeer(lite.Setup{}, false)
+		s.setPeer(lite.Setup{}, setupExtensions{})
 		return nil
 	}
 	if err := s.sendSetup(); err != nil {
@@ -49,9 +49,9 @@ func (s *Session) handshake(ctx context.Context) error {
 	return s.awaitSetup(ctx)
 }
 
-func (s *Session) setPeer(p lite.Setup, renews bool) (first bool) {
+func (s *Session) setPeer(p lite.Setup, x setupExtensions) (first bool) {
 	s.setupOnce.Do(func() {
-		s.peerSetup, s.peerRenews = p, renews
+		s.peerSetup, s.peerExtensions = p, x
 		close(s.setupc)
 		first = true
 	})
@@ -63,10 +63,8 @@ func (s *Session) sendSetup() error {
 	if err != nil {
 		return err
 	}
-	setup := s.peer.Config.Setup.Append(nil, s.v)
-	if s.peer.Config.Authority != nil {
-		setup = withRenewal(setup, s.v)
-	}
+	extensions := setupExtensions{renews: s.peer.Config.Authority != nil, requiredPath: s.peer.Config.RequiredPath}
+	setup := extensions.addTo(s.peer.Config.Setup.Append(nil, s.v), s.v)
 	b := append(lite.StreamSetup.Append(nil, s.v), setup...)
 	s.peer.CountSent(core.ClassSession, len(b))
 	stream.SetPriority(peering.ControlUrgency)
@@ -124,7 +122,7 @@ func (s *Session) takeSetup(r *bufio.Reader) error {
 	if !s.peer.Config.Server && (setup.Path != "" || setup.Role != lite.RoleBoth) {
 		return peering.Violated("setup of a server names a path or role")
 	}
-	if !s.setPeer(setup, offersRenewal(body, s.v)) {
+	if !s.setPeer(setup, extensionsOf(body, s.v)) {
 		return peering.Violated("second setup")
 	}
 	return nil

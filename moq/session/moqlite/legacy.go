@@ -65,7 +65,7 @@ func (s *Session) settleLegacy(stream core.Stream, code uint64) error {
 	for _, v := range s.peer.Config.Legacy {
 		if v.Code() == code {
 			s.v, s.legacy = v, stream
-			s.setPeer(s.peerSetup, false)
+			s.setPeer(s.peerSetup, setupExtensions{})
 			return nil
 		}
 	}

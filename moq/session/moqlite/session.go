@@ -24,11 +24,11 @@ type Session struct {
 	lookups    lookups   // recent requests for track info
 	noteDenied sync.Once
 
-	setupOnce  sync.Once
-	setupc     chan struct{} // closed when peerSetup is set
-	peerSetup  lite.Setup    // valid when setupc is closed
-	peerRenews bool          // the peer's SETUP offers to renew tokens; valid when setupc is closed
-	legacy     core.Stream   // the SETUP stream of 01 and 02; the session ends with it
+	setupOnce      sync.Once
+	setupc         chan struct{}   // closed when peerSetup is set
+	peerSetup      lite.Setup      // valid when setupc is closed
+	peerExtensions setupExtensions // valid when setupc is closed
+	legacy         core.Stream     // the SETUP stream of 01 and 02; the session ends with it
 
 	mu         sync.Mutex          // guards what follows
 	nextID     uint64              // next subscribe id
@@ -66,6 +66,7 @@ func (s *Session) Run(ctx context.Context, access core.Access) error {
 
 // start starts everything except the sender.
 func (s *Session) start() {
+	s.checkRequiredPath()
 	s.peer.Work.Run(s.acceptUni)
 	s.peer.Work.Run(s.acceptBidi)
 	if s.legacy != nil {

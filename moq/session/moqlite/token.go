@@ -27,29 +27,6 @@ const (
 // maxRefusal is the length of the longest reason in a tokenAnswer, in bytes.
 const maxRefusal = 1024
 
-// withRenewal adds paramRenewal, with the value 1, to an encoded SETUP.
-func withRenewal(setup []byte, v lite.Version) []byte {
-	enc := v.Encoding()
-	framed := wire.NewReader(enc, setup)
-	params := wire.NewReader(enc, framed.Bytes(lite.MaxSetup))
-	b := enc.AppendVarint(nil, params.Varint()+1)
-	b = append(b, params.Rest()...)
-	b = enc.AppendString(enc.AppendVarint(b, paramRenewal), "\x01")
-	return enc.PrefixLength(b, 0)
-}
-
-// offersRenewal reports whether the body of a valid SETUP has paramRenewal.
-func offersRenewal(body []byte, v lite.Version) bool {
-	r := wire.NewReader(v.Encoding(), body)
-	for range r.Count(lite.MaxParams) {
-		id, value := r.Varint(), r.Bytes(lite.MaxSetup)
-		if id == paramRenewal {
-			return string(value) == "\x01"
-		}
-	}
-	return false
-}
-
 // tokenAnswer is the relay's only message on a token stream.
 type tokenAnswer struct {
 	refusal string        // "" = the token is accepted
@@ -102,7 +79,7 @@ func (s *Session) presentToken(ctx context.Context, token string) (left time.Dur
 	if _, err := s.PeerSetup(ctx); err != nil {
 		return 0, err
 	}
-	if !s.peerRenews {
+	if !s.peerExtensions.renews {
 		return 0, renewal.ErrUnsupported
 	}
 	stream, err := s.peer.Conn.OpenStream(ctx)

@@ -1,0 +1,69 @@
+package moqlite
+
+import (
+	"github.com/moqmesh/moqmesh/moq/session/core"
+	"github.com/moqmesh/moqmesh/moq/wire"
+	"github.com/moqmesh/moqmesh/moq/wire/lite"
+)
+
+// paramRequiredPath is our SETUP parameter for [core.Config.RequiredPath]; docs/reference/protocols.md has its format.
+const paramRequiredPath = 0x6d6d03
+
+// pathNotGranted is the reason with which a server closes a session that may not publish its required path.
+const pathNotGranted = "path-not-granted"
+
+// setupExtensions are our parameters of a SETUP that [lite.Setup] does not have.
+type setupExtensions struct {
+	renews       bool    // the server offers to renew tokens
+	requiredPath *string // that the client has come to publish; nil = it names none
+}
+
+// addTo adds the parameters to an encoded SETUP.
+func (x setupExtensions) addTo(setup []byte, v lite.Version) []byte {
+	if x.renews {
+		setup = withParam(setup, v, paramRenewal, "\x01")
+	}
+	if x.requiredPath != nil {
+		setup = withParam(setup, v, paramRequiredPath, *x.requiredPath)
+	}
+	return setup
+}
+
+func withParam(setup []byte, v lite.Version, id uint64, value string) []byte {
+	enc := v.Encoding()
+	framed := wire.NewReader(enc, setup)
+	params := wire.NewReader(enc, framed.Bytes(lite.MaxSetup))
+	b := enc.AppendVarint(nil, params.Varint()+1)
+	b = append(b, params.Rest()...)
+	b = enc.AppendString(enc.AppendVarint(b, id), value)
+	return enc.PrefixLength(b, 0)
+}
+
+// extensionsOf reads the parameters from the body of a valid SETUP. It ignores a required path that is not a path.
+func extensionsOf(body []byte, v lite.Version) (x setupExtensions) {
+	r := wire.NewReader(v.Encoding(), body)
+	for range r.Count(lite.MaxParams) {
+		switch id, value := r.Varint(), r.Bytes(lite.MaxSetup); id {
+		case paramRenewal:
+			x.renews = string(value) == "\x01"
+		case paramRequiredPath:
+			if path, err := wire.ParsePath(string(value)); err == nil {
+				x.requiredPath = &path
+			}
+		}
+	}
+	return x
+}
+
+// checkRequiredPath closes the session of a client that may not publish what it has come for. moq-lite has no way to
+// refuse an announcement.
+func (s *Session) checkRequiredPath() {
+	if !s.peer.Config.Server || !closed(s.setupc) || s.peerExtensions.requiredPath == nil {
+		return
+	}
+	path := *s.peerExtensions.requiredPath
+	if s.peer.Access.NoPublish || !s.peer.Access.Publish(path) {
+		s.peer.Log.Info("peer may not publish this", "path", path)
+		s.Close(core.CodeUnauthorized, pathNotGranted)
+	}
+}
