@@ -106,6 +106,7 @@ export class Broadcast {
     if (reads) this.#reads++;
     await work;
     this.#work.delete(work);
+    reader.more().catch(() => {}).then(() => reader.cancel()); // until its end is read, the stream counts against the relay's limit
     if (!reads) return;
     this.#reads--;
     this.#readAt = performance.now();

@@ -5,6 +5,9 @@ import { clock } from "../chooser/clock.js";
 /** How long a group may be missing before it is fetched, and how long a fetch may go unanswered, in milliseconds. */
 const FETCH_DELAY = 100, FETCH_TIMEOUT = 3000;
 
+/** The longest wait after fetches that have failed, in milliseconds. */
+const LONGEST_RETRY = 1000;
+
 /** How many groups are fetched at once: at first, and at most. */
 const FIRST_BATCH = 4, LARGEST_BATCH = 32;
 
@@ -87,13 +90,15 @@ export class Feed {
    * it cannot send at once. A hole is filled from its newest group down, as older groups are the first to expire. */
   async #repair() {
     const order = this.#order, { bell } = this.#target;
-    while (!this.#signal.aborted) {
+    for (let delay = FETCH_DELAY; !this.#signal.aborted;) {
       const from = order.hole()?.from;
       if (from === undefined) {
         await bell.next;
         continue;
       }
-      await clock.sleep(FETCH_DELAY, this.#signal);
+      await clock.sleep(delay, this.#signal);
+      const longer = Math.min(2 * delay, LONGEST_RETRY);
+      delay = FETCH_DELAY;
       for (let batch = FIRST_BATCH; !this.#signal.aborted; batch = Math.min(2 * batch, LARGEST_BATCH)) {
         const hole = order.hole();
         if (hole?.from !== from) break;
@@ -101,7 +106,8 @@ export class Feed {
         const results = await Promise.all(Array.from({ length: count }, (_, i) => this.#fetch(hole.to - 1 - i)));
         if (results.every((result) => result === "absent")) order.loseBelow(hole.to);
         bell.ring();
-        if (count === hole.to - from || results.includes("failed")) break;
+        if (results.includes("failed")) delay = longer;
+        if (results.includes("failed") || count === hole.to - from) break;
       }
     }
   }

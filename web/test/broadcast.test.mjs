@@ -189,6 +189,19 @@ test("what is not there is refused", async () => {
   await assert.rejects(relay.ask(new Writer().varint(2).message((m) => m.varint(1))).reader.more()); // cut short
 });
 
+test("the end of a request is read, so that the relay gets its stream back", async () => {
+  const { track, broadcast, relay } = published();
+  track.write("a");
+  for (const type of [3, 6]) { // FETCH, TRACK
+    const chunks = [new Writer().message((m) => m.string("room/alice").string("data").u8(0).varint(0)).done()];
+    let ended = false;
+    const pull = (c) => ((ended = chunks.length === 0) ? c.close() : c.enqueue(chunks.shift()));
+    await broadcast.serve(type, new Reader(new ReadableStream({ pull }, { highWaterMark: 0 })), new WritableStream(), relay);
+    await calm();
+    assert.equal(ended, true);
+  }
+});
+
 test("a group can be fetched", async () => {
   const { track, relay, write } = published();
   track.group();
