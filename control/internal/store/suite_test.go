@@ -35,6 +35,8 @@ var suite = map[string]func(t *testing.T, s *Store){
 	"members":                 testMembers,
 	"region prices":           testRegionPrices,
 	"receipts":                testReceipts,
+	"timed events":            testTimedEvents,
+	"limits of timed events":  testLimitsOfTimedEvents,
 	"seats":                   testSeats,
 	"waiting room":            testWaitingRoom,
 	"hidden pages":            testHiddenPages,

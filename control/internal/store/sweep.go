@@ -179,6 +179,9 @@ func (s *Store) Prune(ctx context.Context, now, usage time.Time) error {
 		if _, err := tx.ExecContext(ctx, `DELETE FROM receipts WHERE expires_ms <= $1`, toMs(now)); err != nil {
 			return err
 		}
+		if err := forgetTimedEvents(ctx, tx, now); err != nil {
+			return err
+		}
 		if _, err := tx.ExecContext(ctx, `DELETE FROM tokens WHERE expires_ms <= $1`, toMs(now)); err != nil {
 			return err
 		}

@@ -65,7 +65,7 @@ func (a *audiences) recount(now time.Time, sessions *live.Sessions) {
 // add counts a viewer of a token's stream at a node, unless the token is not for watching it live.
 func (a *audiences) add(id, node string) {
 	stream := tokenid.Stream(id)
-	if stream == "" || tokenid.IsPublisher(id) || tokenid.IsClip(id) {
+	if stream == "" || tokenid.IsPublisher(id) || tokenid.IsClip(id) || tokenid.IsEvents(id) {
 		return
 	}
 	if a.viewers == nil {

@@ -2,7 +2,9 @@ package tracker
 
 import (
 	"crypto/sha256"
+	"crypto/tls"
 	"encoding/hex"
+	"errors"
 	"maps"
 	"slices"
 	"strings"
@@ -57,6 +59,19 @@ func (p *Pins) Of(relays ...selection.Relay) string {
 		}
 	}
 	return strings.Join(list, ",")
+}
+
+// TLS returns the configuration with which the API trusts relays as browsers do; nil = by the system's authorities.
+func (p *Pins) TLS() *tls.Config {
+	if len(p.Configured) == 0 {
+		return nil
+	}
+	return &tls.Config{InsecureSkipVerify: true, VerifyConnection: func(state tls.ConnectionState) error {
+		if len(state.PeerCertificates) == 0 || !p.Knows(sha256.Sum256(state.PeerCertificates[0].Raw)) {
+			return errors.New("the relay's certificate is not one of relay_cert_sha256, and no agent has reported it")
+		}
+		return nil
+	}}
 }
 
 // Knows reports whether some relay uses the certificate with this hash.

@@ -71,11 +71,19 @@ func (t *Tracker) missingLocked(since time.Time) []string {
 	return t.live.Missing(since)
 }
 
-// EachSession is live.Sessions.Each. do must not call the tracker.
+// EachSession is live.Sessions.Each, without the API's own sessions. do must not call the tracker.
 func (t *Tracker) EachSession(do func(id string, nodes []string)) {
 	t.mu.Lock()
 	defer t.mu.Unlock()
-	t.live.Each(do)
+	t.eachSessionLocked(do)
+}
+
+func (t *Tracker) eachSessionLocked(do func(id string, nodes []string)) {
+	t.live.Each(func(id string, nodes []string) {
+		if !tokenid.IsEvents(id) {
+			do(id, nodes)
+		}
+	})
 }
 
 // SessionsByStream returns the number of sessions by stream and node. Tokens of earlier releases do not say their stream.
@@ -93,7 +101,7 @@ func (t *Tracker) countByStream(counts func(id, node string) bool) map[string]ma
 	all := make(map[string]map[string]int)
 	t.mu.Lock()
 	defer t.mu.Unlock()
-	t.live.Each(func(id string, nodes []string) {
+	t.eachSessionLocked(func(id string, nodes []string) {
 		stream := store.StreamOfToken(id)
 		for _, n := range nodes {
 			if stream == "" || !counts(id, n) {

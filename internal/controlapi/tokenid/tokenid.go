@@ -49,6 +49,14 @@ func ForClip(random string) string { return clipMark + random }
 // IsClip reports whether an id has that mark.
 func IsClip(id string) bool { return strings.HasPrefix(id[strings.IndexByte(id, '.')+1:], clipMark) }
 
+const eventsMark = "e-"
+
+// ForEvents marks the random text of the token with which the API itself publishes a stream's timed events.
+func ForEvents(random string) string { return eventsMark + random }
+
+// IsEvents reports whether an id has that mark. Its session is neither a viewer nor an encoder.
+func IsEvents(id string) bool { return strings.Contains(id, "."+eventsMark) }
+
 // Tokens of a seat for one viewer end with seatMark and the key of the seat. A seat's id is seatPrefix and that key.
 const (
 	seatMark   = "~"

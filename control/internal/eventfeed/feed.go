@@ -1,0 +1,242 @@
+package eventfeed
+
+import (
+	"cmp"
+	"context"
+	"errors"
+	"fmt"
+	"net/url"
+	"sync"
+	"time"
+
+	"golang.org/x/sync/errgroup"
+
+	"github.com/moqmesh/moqmesh/control/internal/store"
+	"github.com/moqmesh/moqmesh/internal/backoff"
+	"github.com/moqmesh/moqmesh/internal/media/events"
+	"github.com/moqmesh/moqmesh/internal/sidepath"
+	"github.com/moqmesh/moqmesh/internal/timing"
+	"github.com/moqmesh/moqmesh/moq"
+	"github.com/moqmesh/moqmesh/moq/client"
+	"github.com/moqmesh/moqmesh/moq/session"
+)
+
+const (
+	// maxRelays is how many of a stream's relays a feed is connected to.
+	maxRelays = 2
+	// connectTimeout is how long a feed tries the same relays before it asks for the current ones.
+	connectTimeout = 10 * time.Second
+	// flushTime is how long the sessions of a run that has ended stay open, so that its last events arrive.
+	flushTime = time.Second
+	// advancePeriod is how often the writer learns the media time.
+	advancePeriod = 100 * time.Millisecond
+)
+
+// feed publishes the events of one stream.
+type feed struct {
+	cfg    Config
+	cache  *moq.Cache
+	stream store.Stream
+	clock  clock
+
+	changed  chan struct{} // the store has new events
+	sessions sync.WaitGroup
+
+	polled   int64     // the highest sequence that Publisher.poll has seen
+	calls    int       // of Send, in progress
+	lastCall time.Time // when the last of them returned
+}
+
+func newFeed(cfg Config, cache *moq.Cache, v store.Stream) *feed {
+	f := &feed{cfg: cfg, cache: cache, stream: v, changed: make(chan struct{}, 1)}
+	f.clock.explain(ErrNoRelay)
+	return f
+}
+
+func (f *feed) wake() {
+	select {
+	case f.changed <- struct{}{}:
+	default:
+	}
+}
+
+// run serves one run of the broadcast after the other, until ctx ends.
+func (f *feed) run(ctx context.Context) {
+	const firstRetry, lastRetry = 50 * time.Millisecond, 2 * time.Second
+	defer f.sessions.Wait()
+	for failures := 1; ; failures++ {
+		began := time.Now()
+		err := f.serveRun(ctx)
+		if ctx.Err() == nil && !errors.Is(err, errRunEnded) {
+			f.cfg.Warn(f.stream.ID, err)
+		}
+		if time.Since(began) > lastRetry {
+			failures = 1
+		}
+		if timing.Sleep(ctx, backoff.After(failures, firstRetry, lastRetry)) != nil {
+			return
+		}
+	}
+}
+
+// serveRun publishes events until the run that is live ends. Each run gets a publisher of its own, because the timestamps of a
+// track must not go back.
+func (f *feed) serveRun(ctx context.Context) error {
+	origin := moq.NewOrigin(session.RandomID(), f.cache)
+	connected, disconnect := context.WithCancel(ctx)
+	defer func() { time.AfterFunc(flushTime, disconnect) }()
+	relays, err := f.connect(connected, origin)
+	if err != nil {
+		f.clock.explain(ErrNoRelay)
+		return err
+	}
+	f.clock.explain(ErrNotLive)
+	source, err := awaitSource(ctx, relays, origin, f.stream.Namespace)
+	if err != nil {
+		return err
+	}
+	// The path is announced at once, so that readers have subscribed by the first event.
+	b := moq.NewBroadcast(f.cache, nil)
+	context.AfterFunc(connected, func() { b.Close(moq.ErrClosed) })
+	track, err := b.Create(events.Track, events.TrackInfo)
+	if err != nil {
+		return err
+	}
+	origin.Publish(sidepath.Events.Path(f.stream.Namespace), b)
+
+	previous := f.clock.newest()
+	work, ctx := errgroup.WithContext(ctx)
+	work.Go(func() error { return f.clock.follow(ctx, source) })
+	work.Go(func() error { return f.publish(ctx, track, previous) })
+	return work.Wait()
+}
+
+// connect opens sessions that last until ctx ends, and waits for the first.
+func (f *feed) connect(ctx context.Context, origin *moq.Origin) (*client.Relays, error) {
+	sign := func(context.Context, string) (string, error) { return f.cfg.Token(f.stream) }
+	token, err := sign(ctx, "")
+	if err != nil {
+		return nil, err
+	}
+	var urls []string
+	for _, relay := range f.cfg.Relays(f.stream) {
+		u, err := url.Parse(relay)
+		if err != nil {
+			return nil, errors.New("the URL of a relay is invalid")
+		}
+		u = u.JoinPath(f.stream.Scope)
+		u.RawQuery = url.Values{"jwt": {token}}.Encode()
+		urls = append(urls, u.String())
+	}
+	relays, err := client.NewRelays(urls[:min(len(urls), maxRelays)], client.Config{
+		Dial: f.cfg.Dial, Origin: origin, Upstream: true, Renew: sign, FailUntrusted: true,
+		Initial: 250 * time.Millisecond, Max: time.Second, GiveUp: connectTimeout,
+	})
+	if err != nil {
+		return nil, err
+	}
+	f.sessions.Go(func() { _ = relays.Run(ctx, nil) }) // Await returns its error
+	return relays, awaitSession(ctx, relays)
+}
+
+func awaitSession(ctx context.Context, relays *client.Relays) error {
+	ctx, cancel := context.WithTimeout(ctx, connectTimeout)
+	defer cancel()
+	if _, err := relays.Await(ctx); err != nil {
+		return fmt.Errorf("%w: %w", ErrNoRelay, err)
+	}
+	return nil
+}
+
+// awaitSource waits until a broadcast is live, for as long as there is a session.
+func awaitSource(ctx context.Context, relays *client.Relays, origin *moq.Origin, name string) (source, error) {
+	for {
+		waiting, cancel := context.WithTimeout(ctx, time.Second)
+		b, suffix, err := client.Find(waiting, origin, name)
+		cancel()
+		if err == nil || ctx.Err() != nil {
+			return source{Broadcast: b, Suffix: suffix}, err
+		}
+		if err := awaitSession(ctx, relays); err != nil {
+			return source{}, err
+		}
+	}
+}
+
+// publish writes the events of the run that the clock follows. previous is the last frame of the run before; zero = there was
+// none.
+func (f *feed) publish(ctx context.Context, track *moq.TrackWriter, previous frameTime) error {
+	first, err := f.clock.after(ctx, previous)
+	if err != nil {
+		return err
+	}
+	if err := f.carryOver(ctx, first, previous); err != nil {
+		return err
+	}
+	// Group numbers start at the time, so that they grow across the publishers of the path.
+	writer := events.NewWriter(track, events.EventType, uint64(time.Now().UnixMilli()))
+	at := position{run: first.run, behind: true}
+	advance := time.NewTicker(advancePeriod)
+	defer advance.Stop()
+	for err == nil {
+		if at.behind {
+			err = f.write(ctx, writer, &at)
+		}
+		select {
+		case <-f.changed:
+			at.behind = true
+		case <-advance.C:
+			err = cmp.Or(err, writer.Advance(f.clock.newest().media))
+		case <-ctx.Done():
+			err = context.Cause(ctx)
+		}
+	}
+	return cmp.Or(writer.EndGroup(), err)
+}
+
+// position is how far the events of a run have been published.
+type position struct {
+	run      string
+	sequence int64
+	behind   bool // the store may have later ones
+}
+
+// carryOver gives a run the events that earlier ones did not reach.
+func (f *feed) carryOver(ctx context.Context, first, previous frameTime) error {
+	ctx, cancel := context.WithTimeout(ctx, storeTimeout)
+	defer cancel()
+	since := previous.arrived
+	if since.IsZero() {
+		since = first.arrived
+	}
+	return f.cfg.Store.TimedEvents().CarryOver(ctx, first.arrived, f.stream.ID, first.run, first.media, since)
+}
+
+// write publishes the events after a position, and moves it. If the store is down or the window is full, it stays behind.
+func (f *feed) write(ctx context.Context, writer *events.Writer, at *position) error {
+	reading, cancel := context.WithTimeout(ctx, storeTimeout)
+	defer cancel()
+	added, err := f.cfg.Store.TimedEvents().After(reading, f.stream.ID, at.run, at.sequence)
+	if err != nil {
+		if ctx.Err() == nil {
+			f.cfg.Warn(f.stream.ID, err)
+		}
+		return nil
+	}
+	now := f.clock.newest().media
+	for _, e := range added {
+		record, err := e.Record(e.Time)
+		if err == nil && time.Since(e.Due) < e.Duration+2*events.Linger { // an event may be Linger old when it is added
+			err = writer.Write(now, record)
+		}
+		if errors.Is(err, events.ErrFull) {
+			return nil
+		}
+		if err != nil {
+			return err
+		}
+		at.sequence = e.Sequence
+	}
+	at.behind = false
+	return nil
+}
