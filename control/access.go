@@ -105,7 +105,7 @@ func (s gate) admit(called call) func(huma.Context, func(huma.Context)) {
 		c, err := s.identify(r, called)
 		if err == nil && c.scope != "" && who != viewerToken {
 			httpserve.Claim(r, c.scope)
-			err = s.limits.AllowCall(c.scope, called.forToken())
+			err = s.limits.AllowCall(c.scope, called.isFrequent())
 		}
 		if err == nil {
 			if who == everybody || who == viewerToken {

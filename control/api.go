@@ -57,9 +57,9 @@ func (c call) byOperators() bool {
 }
 
 // audited reports whether the audit trail tells of the call. It has all changes, and the tokens with which operators reach the
-// media of customers. Those that accounts get for themselves are only listed by GET /v1/tokens.
+// media of customers. Those that accounts get for themselves are only listed by GET /v1/tokens, and their timed events not at all.
 func (c call) audited(by caller) bool {
-	return c.byOperators() && c.method != http.MethodGet && (by.scope == "" || !c.forToken())
+	return c.byOperators() && c.method != http.MethodGet && (by.scope == "" || !c.isFrequent())
 }
 
 // forToken reports whether accounts get a token with the call.
@@ -100,6 +100,7 @@ func (s *Server) register(api huma.API) {
 	add(s, api, call{method: "DELETE", path: "/v1/streams/{id}", who: accountCall, role: Operate, name: "remove-stream", summary: "Delete a stream, and close its tokens"}, streams.removeStream)
 	add(s, api, call{method: "GET", path: "/v1/streams/{id}/status", who: accountCall, name: "stream-status", summary: "Show whether a stream is live, its viewers and its bitrate"}, streams.streamStatus)
 	add(s, api, call{method: "GET", path: "/v1/streams/{id}/audience", who: accountCall, name: "stream-audience", summary: "Show the viewers of a stream over time"}, streams.streamAudience)
+	add(s, api, call{method: "POST", path: "/v1/streams/{id}/events", who: accountCall, role: Operate, name: "add-event", summary: "Add a timed event to a live stream", status: 201, frequent: true}, s.timedEvents.addEvent)
 
 	add(s, api, call{method: "POST", path: "/v1/streams/{id}/keys", who: accountCall, role: Operate, name: "add-stream-key", summary: "Create a key with which an encoder publishes the stream. It is in this response only", status: 201}, streams.addStreamKey)
 	add(s, api, call{method: "GET", path: "/v1/streams/{id}/keys", who: accountCall, name: "list-stream-keys", summary: "List the keys of a stream"}, streams.listStreamKeys)

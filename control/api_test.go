@@ -241,6 +241,7 @@ func TestOpenAPI(t *testing.T) {
 		"POST /v1/play/{id}/admit",
 		"POST /v1/recordings/{id}/clip",
 		"POST /v1/streams",
+		"POST /v1/streams/{id}/events",
 		"POST /v1/streams/{id}/keys",
 		"POST /v1/tokens/ingest",
 		"POST /v1/tokens/publisher",

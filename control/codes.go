@@ -29,6 +29,7 @@ const (
 	codeCrowded       code = "waiting_room_full"
 	codeNoSuchCall    code = "no_such_call"
 	codeNotConfigured code = "not_configured"
+	codeNotLive       code = "not_live"
 	codeKeyReused     code = "idempotency_key_reused"
 	codeKeyInUse      code = "idempotency_key_in_use"
 	codeTooManyKeys   code = "idempotency_key_limit"

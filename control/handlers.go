@@ -42,6 +42,8 @@ type handlers struct {
 	usage      *usageAPI
 	desk       desk
 
+	timedEvents timedEventAPI
+
 	boundaries    boundaryWatcher
 	streamWatcher *streamWatcher
 	rewinders     *rewinderWatcher
@@ -81,6 +83,7 @@ func (s *Server) wire(proxies forwarded.Proxies, guard webhook.Guard) {
 	s.streams = streamAPI{s.store, s.docs, s.limits, enforcers, addresses, s.cfg.HLSWithSeats, s.warn}
 	s.recordings = recordingAPI{s.store, s.docs, enforcers, addresses, s.limits}
 	s.joins = joinAPI{s.store.Members(), s.docs, s.tracker, enforcers, s.cfg.PublicURL, s.log}
+	s.timedEvents = timedEventAPI{s.store, s.docs, s.newEventPublisher(signer), s.metrics.limited.Inc}
 	s.hooks = webhookAPI{s.store, guard}
 	s.tokens = tokenAPI{s.store, s.docs, s.tracker, s.limits, &s.pins, signer}
 	s.viewers = viewerAPI{

@@ -193,6 +193,9 @@ func TestAuditTrail(t *testing.T) {
 		found[c.Call] = true
 	}
 	for call, op := range i.forOperators() {
+		if slices.Contains(needLiveStream, op.OperationID) {
+			continue
+		}
 		if issues := op.OperationID == "publisher-token" || op.OperationID == "viewer-token" || op.OperationID == "clip"; found[op.OperationID] != (call[0] != "GET" && !issues) {
 			t.Errorf("%v is in the trail: %v", call, found[op.OperationID])
 		}

@@ -30,6 +30,9 @@ type creation struct {
 // createNothing are the calls that take an Idempotency-Key and add nothing to the store.
 var createNothing = []string{"acknowledge", "cordon", "test-alert"}
 
+// needLiveStream are the calls whose retries and audit TestTimedEvents of test/up tries, with a real relay.
+var needLiveStream = []string{"add-event"}
+
 // creations prepares an account, and returns a request for each other call that takes an Idempotency-Key.
 func (i *instance) creations() map[string]creation {
 	i.t.Helper()
@@ -118,7 +121,7 @@ func TestKeyAndChangeAreSavedTogether(t *testing.T) {
 			keyed = append(keyed, op["operationId"].(string))
 		}
 	}
-	listed := slices.AppendSeq(slices.Clone(createNothing), maps.Keys(all))
+	listed := slices.AppendSeq(slices.Concat(createNothing, needLiveStream), maps.Keys(all))
 	if slices.Sort(keyed); !slices.Equal(keyed, slices.Sorted(slices.Values(listed))) {
 		t.Errorf("%v take a key, but %v are tested", keyed, listed)
 	}

@@ -167,7 +167,7 @@ func (s *Server) Run(ctx context.Context) error {
 	background := []func(context.Context) error{
 		s.operators.Run, s.meters.Run, s.watchFleet, s.alerts.FollowAcks, s.watchStore, s.sweep, s.prober().Run,
 		s.usage.writer.Run, s.usage.settle, s.limits.WatchTraffic, s.limits.Notifier(s.watch).Run,
-		s.streamWatcher.run, s.rewinders.run, s.sendEvents, s.boundaries.run, s.services.run,
+		s.streamWatcher.run, s.rewinders.run, s.sendEvents, s.boundaries.run, s.services.run, s.timedEvents.publisher.Run,
 		func(ctx context.Context) error { defer leave(); return s.alerts.Run(ctx) },
 	}
 	// An instance that cannot send alerts must not lead.

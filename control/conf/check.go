@@ -13,6 +13,7 @@ import (
 	"github.com/moqmesh/moqmesh/internal/config"
 	"github.com/moqmesh/moqmesh/internal/fleet"
 	"github.com/moqmesh/moqmesh/internal/text"
+	"github.com/moqmesh/moqmesh/moq/address"
 )
 
 // checker collects what is wrong with values that are fine by themselves.
@@ -33,6 +34,11 @@ func (v *Control) problems() config.Problems {
 	c.AddIf(v.PublicURL != "" && !isPlainURL(v.PublicURL), "public_url", "want an http or https URL without user info, query and fragment")
 	for _, relay := range v.Relays {
 		c.AddIf(!isRelay(relay), "relays", "found %q, want https:// URLs without user info, query and fragment", config.RedactURL(relay))
+	}
+	for _, relay := range v.EventRelays {
+		u, err := address.Parse(relay)
+		c.AddIf(err != nil || u.User != nil || u.RawQuery != "", "event_relays",
+			"found %q, want the URLs of relays, without user info and query", config.RedactURL(relay))
 	}
 	for i, written := range v.RelayCertSHA256 {
 		sum, err := certs.ParseFingerprint(written)

@@ -26,6 +26,7 @@ type Control struct {
 	// Relays are used in the order written, without a fleet.
 	Relays          []string `key:"relays" help:"URLs of the relays to offer, without a fleet file"`
 	RelayCertSHA256 []string `key:"relay_cert_sha256" help:"SHA-256 of the relays' certificates, in hex, if they are self-signed: browsers trust them by it"`
+	EventRelays     []string `key:"event_relays" help:"URLs at which the API reaches relays to publish timed events; empty = those that publishers are given"`
 
 	Store          string        `key:"store" secret:"url" help:"SQLite file on a local disk, or a postgres:// URL that several instances share"`
 	StoreFile      string        `key:"store_file" help:"file whose first line is the value of store, for a URL with a password"`
@@ -61,8 +62,8 @@ func (v Control) ServerTLS() servertls.Config {
 
 // AccountLimits keep one account from using up what all share. An account that is above one keeps what it has.
 type AccountLimits struct {
-	Calls        float64 `key:"calls" help:"calls with its keys that an account may make per second, except for tokens, with bursts of ten times as many; 0 = no limit"`
-	TokenCalls   float64 `key:"token_calls" help:"calls for tokens that an account and its encoders may make per second, with bursts of ten times as many; 0 = no limit"`
+	Calls        float64 `key:"calls" help:"calls with its keys that an account may make per second, except for tokens and timed events, with bursts of ten times as many; 0 = no limit"`
+	TokenCalls   float64 `key:"token_calls" help:"calls for tokens and timed events that an account and its encoders may make per second, with bursts of ten times as many; 0 = no limit"`
 	Streams      int     `key:"streams" help:"streams of an account that has no max_streams; at most 10000, as with 0"`
 	NameBytes    int     `key:"name_bytes" help:"bytes that the names of an account's streams may have together; 0 = no limit"`
 	StreamKeys   int     `key:"stream_keys" help:"keys of all streams of an account; 0 = no limit"`

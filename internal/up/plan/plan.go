@@ -37,7 +37,11 @@ func (p Plan) Control(c Control) Layers {
 	if c.RelayFingerprint != "" {
 		fixed["relay_cert_sha256"] = []string{c.RelayFingerprint}
 	}
-	return newLayers(c.Internal, fixed)
+	l := newLayers(c.Internal, fixed)
+	if len(p.Origins) > 0 { // the public address may not lead back to this machine
+		l.Defaults["event_relays"] = p.Origins
+	}
+	return l
 }
 
 // Region describes a region of the fleet file. Without edges, its origin serves the viewers.
