@@ -38,6 +38,8 @@ type Rendition struct {
 	Playlist *Playlist // the newest version
 	Segments []Segment // all that were complete
 	Samples  int
+	// DateRanges are all that were listed, in that order. The tags with one ID are joined.
+	DateRanges []DateRange
 	// Jumps are by how many seconds timestamps have moved at each discontinuity.
 	Jumps []float64
 	Leads []float64 // by how many seconds the first frame after each jump is decoded before it is shown
@@ -68,6 +70,9 @@ func (v *Viewer) Follow(ctx context.Context, url string) {
 		if a, b := v.Renditions[0].Playlist, r.Playlist; a != nil && b != nil && (a.Target != b.Target || a.Control != b.Control) {
 			v.T.Errorf("%s: the target duration or the server control differs from that of the first rendition", r.URL)
 		}
+		if wrong := r.compareDateRanges(v.Renditions[0]); len(wrong) > 0 {
+			v.T.Errorf("%s: %q", r.URL, wrong)
+		}
 	}
 }
 
@@ -93,6 +98,7 @@ func (r *Rendition) follow(ctx context.Context) {
 		if r.read(ctx, p); early != nil && r.parts[hint] != nil && !bytes.Equal(early, r.parts[hint]) {
 			r.v.T.Errorf("%s: part %s has other bytes when it is asked for by its hint", r.URL, hint)
 		}
+		r.noteDateRanges(p)
 		r.v.mu.Lock()
 		r.Playlist = p
 		r.v.mu.Unlock()
@@ -143,6 +149,7 @@ func (r *Rendition) checkDelta(ctx context.Context, wrong *faults, query string,
 	if err == nil {
 		*wrong = append(*wrong, delta.CheckAfter(r.Playlist)...)
 		wrong.unless(delta.Reload() != full.Reload() || reflect.DeepEqual(delta.Segments, full.Segments), "the delta update differs:\n%s", body)
+		*wrong = append(*wrong, delta.checkSkipped(full)...)
 	}
 }
 

@@ -34,13 +34,14 @@ type Playlist struct {
 	Target, PartTarget float64
 	Control, Type      string
 	Segments           []Segment
+	DateRanges         []DateRange // a tag each
 	Hint               string
 	Reports            map[string]map[string]string // attributes by URI
 	Ended              bool
 	hinted             Segment // the tags that apply to the hint
 }
 
-var attribute = regexp.MustCompile(`([A-Z-]+)=("[^"]*"|[^,]*)`)
+var attribute = regexp.MustCompile(`([A-Z0-9-]+)=("[^"]*"|[^,]*)`)
 
 // Attributes reads an attribute list.
 func Attributes(list string) map[string]string {
@@ -106,6 +107,9 @@ func Parse(text string) (*Playlist, error) {
 		case "#EXT-X-RENDITION-REPORT":
 			a := Attributes(value)
 			p.Reports[a["URI"]] = a
+		case "#EXT-X-DATERANGE":
+			r, err := parseDateRange(value)
+			p.DateRanges, errs = append(p.DateRanges, r), append(errs, err)
 		case "#EXT-X-ENDLIST":
 			p.Ended = true
 		default:

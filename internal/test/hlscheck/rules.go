@@ -87,6 +87,7 @@ func (p *Playlist) Check() []string {
 	if p.PartTarget > 0 && p.Segments[0].Sequence > 1 { // the window has moved
 		f.unless(complete >= 6 && p.Length() >= 3*p.Target-rounding, "a window of %d segments and %.1f s", complete, p.Length())
 	}
+	p.checkDateRanges(&f)
 	return f
 }
 
@@ -135,6 +136,7 @@ func (p *Playlist) CheckAfter(old *Playlist) []string {
 		f.unless(replanned || s.Parts == nil || part >= len(s.Parts) && s.URI == "" || part < len(s.Parts) && s.Parts[part].URI == old.Hint, "the hint %q has not come true", old.Hint)
 		f.unless(old.Hint == "" || s.Gap || replanned && strings.Contains(s.Map+old.hinted.Map, "/") || s.Map == old.hinted.Map && s.Discontinuity == old.hinted.Discontinuity, "the hint %s came before its map or discontinuity", old.Hint)
 	}
+	p.checkDateRangesAfter(&f, old)
 	return f
 }
 
