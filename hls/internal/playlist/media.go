@@ -5,6 +5,7 @@ package playlist
 import (
 	"cmp"
 	"fmt"
+	"math"
 	"slices"
 	"strconv"
 	"time"
@@ -32,6 +33,7 @@ type Media struct {
 	Ended      bool
 	Finished   bool // it has never had fewer segments at this URL
 	Reports    []Report
+	DateRanges []DateRange // by date; also those outside the playlist
 }
 
 // Multiples of the target duration.
@@ -146,13 +148,17 @@ func (m *Media) Append(b []byte, delta bool) []byte {
 		}
 	}
 	before := Segment{Record: m.Segments[max(first-1, 0)].Record} // without a map, so that the first segment gets one
+	// A delta update has the date ranges of skipped segments as well, since we do not offer CAN-SKIP-DATERANGES (section 6.2.5.1).
+	ranges := m.dateRanges()
 	for i, s := range m.Segments[first:] {
+		b, ranges = appendDateRanges(b, ranges, s.endDate())
 		b = m.appendStart(b, s, before)
 		if first+i >= withParts {
 			b = m.appendParts(b, s)
 		}
 		b, before = m.appendEnd(b, s), s
 	}
+	b, _ = appendDateRanges(b, ranges, math.MaxInt64)
 	if m.Ended {
 		return append(b, "#EXT-X-ENDLIST\n"...)
 	}
@@ -212,7 +218,7 @@ func (m *Media) appendStart(b []byte, s, before Segment) []byte {
 		b = fmt.Appendf(b, "#EXT-X-MAP:URI=\"%s%s\"\n", m.appendFolder(nil, s), s.Map)
 	}
 	b = append(b, "#EXT-X-PROGRAM-DATE-TIME:"...)
-	return time.UnixMilli(s.Date).UTC().AppendFormat(b, "2006-01-02T15:04:05.000Z\n")
+	return time.UnixMilli(s.Date).UTC().AppendFormat(b, dateLayout+"\n")
 }
 
 func (m *Media) appendParts(b []byte, s Segment) []byte {

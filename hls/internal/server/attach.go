@@ -127,6 +127,7 @@ func replace[T any](c chan T, v T) {
 // serveCatalogs starts a follower in g for each rendition that a catalog adds.
 func (r *run) serveCatalogs(ctx context.Context, g *errgroup.Group, from sources, catalogs <-chan hlsindex.Catalog) error {
 	serving := make(map[*rendition]bool)
+	timelines := &eventFollower{run: r, from: from, group: g, started: make(map[string]bool)}
 	for first := true; ; first = false {
 		var c hlsindex.Catalog
 		select {
@@ -139,6 +140,7 @@ func (r *run) serveCatalogs(ctx context.Context, g *errgroup.Group, from sources
 				return err
 			}
 		}
+		timelines.list(ctx, c, first) // before the renditions, so that no recording is served without its events
 		all, err := r.setCatalog(c, from, first)
 		if err != nil {
 			return err

@@ -8,6 +8,7 @@ import (
 	"slices"
 	"time"
 
+	"github.com/moqmesh/moqmesh/hls/internal/dateranges"
 	"github.com/moqmesh/moqmesh/hls/internal/playlist"
 	"github.com/moqmesh/moqmesh/hls/internal/recorded"
 	"github.com/moqmesh/moqmesh/internal/media/timeline"
@@ -17,6 +18,7 @@ import (
 // section 6.2.1), so a recording that goes on afterwards has other URLs.
 type edition struct {
 	spans   []recorded.Span
+	events  map[string][]*dateranges.Event // by run
 	ended   bool
 	version string             // differs whenever the playlists may
 	changed [2]<-chan struct{} // one of them is closed when the version may have changed
@@ -162,7 +164,7 @@ func (s *Service) readEdition(ctx context.Context, r *run, q request) (*edition,
 	for i, span := range spans { // they load side by side
 		runs[i], failures[i] = s.recordingOf(ctx, q, span.Run)
 	}
-	e.ended = ended
+	e.ended, e.events = ended, make(map[string][]*dateranges.Event)
 	for i, span := range spans {
 		if err = failures[i]; err == nil {
 			err = e.add(ctx, runs[i], span)
@@ -210,7 +212,7 @@ func (r *run) spansOf(ctx context.Context, q request) (spans []timeline.Span, en
 
 // add appends a span with the playlists of its run.
 func (e *edition) add(ctx context.Context, r *run, span timeline.Span) error {
-	waited := r.await(ctx, func() bool { return r.settled || r.allDrainedLocked() })
+	waited := r.await(ctx, func() bool { return (r.settled || r.allDrainedLocked()) && r.hasEventsLocked() })
 	if err := cmp.Or(r.validate(), waited); err != nil {
 		return err
 	}
@@ -234,6 +236,7 @@ func (e *edition) add(ctx context.Context, r *run, span timeline.Span) error {
 	if !s.Complete() && e.changed[1] == nil {
 		e.ended, e.changed[1] = false, r.changed.Next()
 	}
+	e.events[span.Run] = r.recordedEventsLocked()
 	e.spans, e.version = append(e.spans, s), fmt.Sprintf("%s %p:%d", e.version, r, r.version)
 	return nil
 }

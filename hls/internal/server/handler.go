@@ -198,6 +198,11 @@ func (x *rendition) answer(ctx context.Context, q request, query string, media f
 }
 
 func (x *rendition) answerPlaylist(ctx context.Context, q request, query string) (response, error) {
+	if r := x.run; r.recorded {
+		if err := r.await(ctx, r.hasEventsLocked); err != nil {
+			return response{}, err
+		}
+	}
 	d, valid := parseDirectives(query)
 	m, err := x.await(ctx, func(m *playlist.Media) bool {
 		valid = valid && d.sequence <= m.Next()+1

@@ -26,6 +26,8 @@ type counts struct {
 	evictedClients       atomic.Uint64
 	open                 atomic.Int64
 	dropped              func() uint64 // see relaylink.Link.Dropped; nil = there is no link
+
+	refusedEvents, invalidEvents, unreadableEvents atomic.Uint64
 }
 
 func (c *counts) failed(status int) { c.errors[slices.Index(statuses[:], status)].Add(1) }
@@ -75,6 +77,11 @@ var Metrics = []Metric{
 	}},
 	{"moqmesh_hls_lost_segments_total", "", "Segments that the index lists and that this server could not get.", true, func(s *Service, put func(float64, ...string)) {
 		put(float64(s.counts.lost.Load()))
+	}},
+	{"moqmesh_hls_events_left_out_total", "reason", "Timed events that playlists lack: limit, invalid, or unreadable (the rest of a recorded track).", true, func(s *Service, put func(float64, ...string)) {
+		put(float64(s.counts.refusedEvents.Load()), "limit")
+		put(float64(s.counts.invalidEvents.Load()), "invalid")
+		put(float64(s.counts.unreadableEvents.Load()), "unreadable")
 	}},
 	{"moqmesh_hls_limited_total", "reason", "Times that an account was held to its share: refused (a request) or evicted (a broadcast, or a file being sent).", true, func(s *Service, put func(float64, ...string)) {
 		put(float64(s.counts.full.Load()), "refused")

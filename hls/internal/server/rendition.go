@@ -173,6 +173,7 @@ func (x *rendition) playlist(v version) *document {
 	defer r.mu.Unlock()
 	if x.versions[v] == nil {
 		m := x.media
+		m.DateRanges = r.dateRangesLocked()
 		m.Folder, m.File = playlist.Folder{Run: v.run, Rendition: x.field.Name}, v.file
 		for _, other := range r.renditions {
 			if other != x && other.readyLocked() {

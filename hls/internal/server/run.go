@@ -52,6 +52,7 @@ type run struct {
 	handedOver bool            // the name has passed to another stream, which must not continue them
 
 	transcoding transcoding // of a live run
+	events      timedEvents
 
 	timeline *timeline.Timeline // of a recording; nil = not known yet
 	version  int                // counts its changes, and those of the playlists

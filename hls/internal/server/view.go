@@ -4,6 +4,7 @@ import (
 	"cmp"
 	"sync"
 
+	"github.com/moqmesh/moqmesh/hls/internal/dateranges"
 	"github.com/moqmesh/moqmesh/hls/internal/playlist"
 	"github.com/moqmesh/moqmesh/hls/internal/recorded"
 )
@@ -40,24 +41,36 @@ func (r *run) view(e *edition, q request) *view {
 		r.views[key] = v
 	}
 	r.mu.Unlock()
-	v.once.Do(func() { v.make(e, q) })
+	v.once.Do(func() {
+		excess := v.make(e, q)
+		r.mu.Lock()
+		defer r.mu.Unlock()
+		r.noteExcessLocked(excess)
+	})
 	return v
 }
 
-func (v *view) make(e *edition, q request) {
+// make returns how many date ranges are beyond the limit of a playlist.
+func (v *view) make(e *edition, q request) (excess int) {
 	switch {
 	case q.kind == multivariantFile:
 		v.variants, v.independent = recorded.Variants(e.spans), q.finished && recorded.Independent(e.spans)
-		return
+		return 0
 	case q.finished:
 		v.media = recorded.Finished(e.spans, q.rendition)
 	default:
 		v.media = recorded.Growing(e.spans, q.rendition)
 		v.media.Ended = e.ended
 	}
+	spans := make([]dateranges.Span, len(e.spans))
+	for i, s := range e.spans {
+		spans[i] = dateranges.Span{Span: s.Span, Events: e.events[s.Run]}
+	}
+	v.media.DateRanges, excess = dateranges.List(spans)
 	v.media.Folder = playlist.Folder{Run: q.run, Rendition: q.rendition}
 	v.full = newDocument(func() []byte { return v.media.Append(nil, false) })
 	v.delta = newDocument(func() []byte { return v.media.Append(nil, true) })
+	return excess
 }
 
 func (v *view) document(delta bool) *document {

@@ -63,6 +63,10 @@ type Catalog struct {
 	// Ended and Starts are from the catalog of a replay: whether the run has ended, and where the recording of each track begins.
 	Ended  bool
 	Starts map[string]time.Duration
+	// Events are the event timelines; of a replay, those that have a group.
+	Events []catalog.DataTrack
+	// NamedRun is the run that the documents name, for a caller that replaces Run.
+	NamedRun string
 }
 
 // Rendition is an entry of a catalog.
@@ -76,7 +80,7 @@ type Rendition struct {
 	HLS                     *Field // nil = none, or one without our fields
 	// Native says that a hang catalog has the rendition in CMAF.
 	Native bool
-	// Skew is about how far the frames' timestamps are ahead of the times within them. Only the author of an index knows it.
+	// Skew is about how far the frames' timestamps are ahead of the times within them. The author of an index measures it.
 	Skew time.Duration
 }
 
@@ -112,6 +116,7 @@ func NewCatalog(docs catalog.Documents, renditions []catalog.Rendition, skipped 
 	if run := catalog.Get[string](recording, "run"); replay.ValidRun(run) {
 		c.Run = run
 	}
+	c.Events, c.NamedRun = eventTimelines(docs, root), c.Run
 	skews := make(map[string]float64)
 	if described := root.List(DescribedSection); recording != nil && described != nil {
 		renditions, c.Skipped = nil, nil
@@ -133,11 +138,23 @@ func NewCatalog(docs catalog.Documents, renditions []catalog.Rendition, skipped 
 			c.Skipped = append(c.Skipped, fmt.Errorf("track %q: %w", from.Name, err))
 		} else {
 			r.Native = docs.Hang != nil && from.Container == catalog.CMAF
+			r.Skew = time.Duration(min(max(skews[r.Name], -1000*maxSeconds), 1000*maxSeconds)) * time.Millisecond
 			c.Renditions = append(c.Renditions, r)
 		}
 	}
 	c.Others, c.Former = len(c.Skipped), formerRenditions(catalog.Fields(recording["tracks"]), c.Renditions)
 	return c
+}
+
+// eventTimelines returns Catalog.Events. root is the hang catalog.
+func eventTimelines(docs catalog.Documents, root catalog.Object) []catalog.DataTrack {
+	listed := catalog.Fields(root[catalog.DataField])
+	if listed == nil && docs.MSF == nil {
+		return nil
+	}
+	return slices.DeleteFunc(docs.DataTracks(), func(t catalog.DataTrack) bool {
+		return t.EventType == "" || root["replay"] != nil && catalog.Fields(listed[t.Name])["timeline"] == nil
+	})
 }
 
 // formerRenditions returns the renditions that the recorded tracks of a replay have, except those that are listed.

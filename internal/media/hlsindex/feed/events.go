@@ -23,7 +23,7 @@ type EventObject struct {
 // EventsFrom calls take with the objects of an event timeline, in order. It returns nil at the end of the track.
 func (s Source) EventsFrom(ctx context.Context, track string, start moq.Start, take func(EventObject)) error {
 	opts := moq.SubscribeOptions{Priority: metadataPriority, MaxAge: maxAge, Start: start}
-	for f, err := range client.Frames(ctx, s.Broadcast, s.key(track), opts) {
+	for f, err := range (client.ReadOptions{Fetch: true}).Frames(ctx, s.Broadcast, s.key(track), opts) {
 		if err != nil {
 			return err
 		}

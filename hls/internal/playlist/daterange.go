@@ -1,0 +1,39 @@
+package playlist
+
+import (
+	"slices"
+	"time"
+)
+
+// DateRange is a tag EXT-X-DATERANGE (section 4.4.5.1). Its dates are in Unix ms.
+type DateRange struct {
+	Attributes string
+	// Date is when it takes effect, and Announced when its source sent it. It stays listed as long as media up to End is.
+	Date, Announced, End int64
+}
+
+// dateRanges returns those of m.DateRanges that the playlist lists. Renditions begin at slightly different dates and are to
+// have the same ranges (section 6.2.4), so a range stays for one more target duration. A playlist that has ended must not
+// change if its recording goes on, so it has nothing from after its end.
+func (m *Media) dateRanges() []DateRange {
+	last := m.Segments[len(m.Segments)-1]
+	start, end := m.Segments[0].Date-m.Target.Milliseconds(), last.endDate()
+	return slices.DeleteFunc(slices.Clone(m.DateRanges), func(r DateRange) bool {
+		return r.End < start || m.Ended && max(r.Date, r.Announced) > end
+	})
+}
+
+func (s Segment) endDate() int64 { return s.Date + s.Duration.Milliseconds() }
+
+// appendDateRanges writes the ranges that take effect before a date, and returns the others.
+func appendDateRanges(b []byte, ranges []DateRange, before int64) ([]byte, []DateRange) {
+	for ; len(ranges) > 0 && ranges[0].Date < before; ranges = ranges[1:] {
+		b = append(append(append(b, "#EXT-X-DATERANGE:"...), ranges[0].Attributes...), '\n')
+	}
+	return b, ranges
+}
+
+// FormatDate writes a date in Unix ms as playlists have it.
+func FormatDate(date int64) string { return time.UnixMilli(date).UTC().Format(dateLayout) }
+
+const dateLayout = "2006-01-02T15:04:05.000Z"
