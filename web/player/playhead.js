@@ -16,6 +16,7 @@ const STALE = 1500;
 export class Playhead {
   #frame = /** @type {number | null} */ (null);
   #still = 0; // for how long the engine has played without a frame
+  #position = -Infinity; // at the last beat
 
   /** @param {number} pts of a frame that has gone on screen @param {number | null} position */
   shown(pts, position) {
@@ -26,7 +27,10 @@ export class Playhead {
 
   /** @param {Progress} progress */
   beat({ position }) {
-    if (position !== null) this.#still += BEAT;
+    if (position === null) return;
+    const jumped = Math.abs(position - this.#position) > STILL; // then a frame is about to follow
+    this.#still = jumped ? 0 : this.#still + BEAT;
+    this.#position = position;
   }
 
   /** null: the viewer has seen and heard nothing yet, or nothing plays. @param {Progress} progress */

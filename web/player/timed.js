@@ -9,8 +9,17 @@ import { gap, Schedule } from "./schedule.js";
 /** What is stamped up to so long after the last frame still belongs to it. */
 const TAIL = 100;
 
-/** Sends the events "event" or "message", and "gap", until it is closed.
- * @typedef {EventTarget & { close(): void }} TimedTrack */
+/** late: by how much the frame on screen is past mediaTime. @typedef {{ mediaTime: number, late: number }} Timing */
+
+/** @typedef {object} TimedTrackEvents
+ * @property {CustomEvent<Timing & { type: string, value: any, id: string, duration: number, track: string }>} event
+ * @property {CustomEvent<Timing & { bytes: Uint8Array, text: string }>} message
+ * @property {CustomEvent<{ reason: string, track: string }>} gap */
+
+/** Sends "event" or "message", and "gap", until it is closed.
+ * @typedef {{ close(): void, addEventListener<Type extends keyof TimedTrackEvents>(type: Type,
+ *   listener: (event: TimedTrackEvents[Type]) => void, options?: AddEventListenerOptions | boolean): void
+ * } & EventTarget} TimedTrack */
 
 /** @typedef {{ target: TimedTrack, schedule: Schedule, feeds: Map<string, Feed> }} Subscription */
 
@@ -65,7 +74,7 @@ export class Timed {
       closeFeeds(subscription);
       subscription.schedule.seek();
     };
-    const target = Object.assign(new EventTarget(), { close });
+    const target = /** @type {TimedTrack} */ (Object.assign(new EventTarget(), { close }));
     /** @type {Subscription} */
     const subscription = { target, schedule: new Schedule(), feeds: new Map() };
     this.#subscriptions.set(name, subscription);

@@ -102,10 +102,12 @@ test("the time is that of the frame, until the video has stood still for half a 
   playhead.shown(990, 1000);
   playhead.beat(at(3000));
   assert.equal(playhead.time(at(3000)), 990, "a page that was busy waits for its next frame");
-  for (let i = 0; i < 500 / BEAT; i++) playhead.beat(at(1010));
+  for (let i = 0; i <= 500 / BEAT; i++) playhead.beat(at(1010));
   assert.equal(playhead.time(at(1010)), 990, "a pause");
   assert.equal(playhead.time(at(3000)), 3000, "slides");
   assert.equal(playhead.time(at(3000, { limit: 1020 })), 990, "nothing has arrived");
   assert.equal(playhead.time(at(1010, { video: false })), 1010, "audio alone");
   assert.equal(playhead.time(at(null)), null);
+  playhead.beat(at(3000));
+  assert.equal(playhead.time(at(3000)), 990, "a jump over a gap waits for its frame");
 });
