@@ -140,7 +140,9 @@ func TestPlayerFallsBackToHLS(t *testing.T) {
 		p := b.OpenURL(t, "hls", site)
 		p.Evaluate(t, `for (const name of `+without+`) delete globalThis[name]; import("/moqmesh/moq-player.js").then(() => true)`, nil)
 		addPlayer(t, p, map[string]any{"src": site + "/cam.hang", "hls": "/hls/index.m3u8"})
+		noteEvents(t, p)
 		awaitReplayFrames(t, p)
+		expect(t, p, `[gaps, `+player+`.mediaTime === null]`, "hls,true")
 		expect(t, p, `[`+player+`.stats.transport, `+player+`.videoWidth, part("#seek").hidden]`, "HLS,320,false")
 		// Chromium finds no captions in HLS, so the test adds a track as a browser would.
 		p.Evaluate(t, `window.native = part("video").addTextTrack("captions", "CC1"); native.addCue(new VTTCue(0, 999, "<i>Hello</i>"))`, nil)
