@@ -28,7 +28,7 @@ func (o *Origin) availableLocked(prefix string, r Reader) iter.Seq[string] {
 					from, more = path, true
 					break
 				}
-				if o.names[path].b != nil && visible(path, prefix, r) && !yield(path) {
+				if n := o.names[path]; (n.b != nil || n.published) && visible(path, prefix, r) && !yield(path) {
 					return
 				}
 			}

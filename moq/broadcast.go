@@ -30,6 +30,7 @@ type Broadcast struct {
 	replay    atomic.Bool   // see IsReplay
 	path      atomic.Value  // a string: where an origin last had it
 	publisher atomic.Uint64 // first hop of its routes; 0 = unknown, or this process
+	nearest   atomic.Uint64 // the relay at which the serving route begins, if the namespace is shared
 
 	others  func() []Source // other publishers of the name; nil: none
 	standby func() bool     // whether one of them is ready to take over; nil: no
@@ -41,6 +42,8 @@ type Broadcast struct {
 	moves  bool   // the origin switches the source when routes change
 	tracks map[TrackKey]*Track
 	err    error // why it was closed
+
+	publishers []publisher // if the namespace is shared
 }
 
 // NewBroadcast returns a broadcast whose tracks come from source. If that is nil, they only come
@@ -84,7 +87,11 @@ func (b *Broadcast) open(key TrackKey, use func(*Track)) error {
 			b.mu.Unlock()
 			return b.absence()
 		}
-		t, w = newTrack(key, b, source)
+		if len(b.publishers) > 1 {
+			t = newUnfedTrack(key, b)
+		} else {
+			t, w = newTrack(key, b, source)
+		}
 		b.tracks[key] = t
 	}
 	t.mu.Lock()
@@ -92,8 +99,10 @@ func (b *Broadcast) open(key TrackKey, use func(*Track)) error {
 	if w != nil {
 		twin = t.feeds.protect(second)
 	}
+	gathered := t.gatherLocked(b.publishers)
 	t.mu.Unlock()
 	b.mu.Unlock()
+	openAll(gathered)
 	if w != nil {
 		source.Open(w)
 	}
@@ -162,7 +171,7 @@ func (b *Broadcast) reroute(source Source, now time.Time) {
 	for key, t := range b.tracks {
 		t.mu.Lock()
 		switch {
-		case t.err != nil || t.complete:
+		case t.err != nil || t.complete || t.feeds.shared:
 		case t.fromOtherLocked() && t.holders+t.feeding > 0: // it comes from another publisher
 		case t.holders+t.feeding == 0:
 			t.orphan = true
@@ -207,11 +216,11 @@ func (b *Broadcast) retry(t *Track, lost Source) bool {
 func (b *Broadcast) detach() (rerouted bool) {
 	b.mu.Lock()
 	defer b.mu.Unlock()
-	b.source, b.second = nil, nil
+	b.source, b.second, b.publishers = nil, nil, nil
 	for key, t := range b.tracks {
 		t.mu.Lock()
 		t.feeds.end(feedSecond)
-		if b.trial.runs() {
+		if b.trial.runs() && !t.feeds.shared {
 			t.feeds.keepOnly(t.feeds.find(b.proven))
 		}
 		if t.feeds.empty() && t.err == nil && !t.complete { // its source is already lost
@@ -228,7 +237,10 @@ func (b *Broadcast) detach() (rerouted bool) {
 // held, so it must not block or call back. Subscribe returns ErrNotFound, or the reason why the
 // broadcast was closed. Later failures end the subscription.
 func (b *Broadcast) Subscribe(key TrackKey, opts SubscribeOptions, wake func()) (s *Subscription, err error) {
-	err = b.open(key, func(t *Track) { s = t.subscribeLocked(opts, wake) })
+	err = b.open(key, func(t *Track) {
+		s = t.subscribeLocked(opts, wake)
+		t.askAgainLocked(opts.Relay)
+	})
 	if err == nil {
 		b.carried.add(1, !opts.Relayed)
 	}

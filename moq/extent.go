@@ -53,6 +53,9 @@ func (w *TrackWriter) SetLargest(sequence, id uint64, ok bool) {
 	t.mu.Lock()
 	defer t.mu.Unlock()
 	if ok {
+		t.feeds.place(w.feed, sequence)
+	}
+	if ok && w.feed.state != feedEnded {
 		t.reported.raise(position{sequence, frameOf(id)})
 	}
 }

@@ -26,6 +26,10 @@ type Reader struct {
 	Upstream bool
 	// Metrics: the routes that it is told have them, see [route.Metrics].
 	Metrics bool
+	// Publications: it is a relay that is told them, see [route.Publication], and asks for the publishers at one relay.
+	Publications bool
+	// Itself: it can find a shared namespace that it publishes itself.
+	Itself bool
 }
 
 // route is the reader in the table's words.
@@ -91,7 +95,7 @@ func (o *Origin) findLocked(path string, r Reader) (b *Broadcast, suffix string,
 	}
 	for at := path; ; at = parent(at) {
 		if n := o.names[at]; n != nil && n.b != nil && o.serves(at, path) {
-			if o.table.Usable(at, r.route()) {
+			if o.table.Usable(at, r.route()) || n.sharedWith(r) {
 				suffix, _ = wire.TrimPathPrefix(path, at)
 				return n.b, suffix, false
 			}
@@ -155,6 +159,9 @@ func visible(path, prefix string, r Reader) bool {
 	suffix, ok := wire.TrimPathPrefix(path, prefix)
 	if !ok {
 		return false
+	}
+	if p, ok := route.ParsePublication(path); ok {
+		return r.Publications && visible(p.Namespace, prefix, r)
 	}
 	if !r.Hidden && (strings.HasPrefix(suffix, ".") || strings.Contains(suffix, "/.")) {
 		return false

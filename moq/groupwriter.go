@@ -16,6 +16,7 @@ type GroupWriter struct {
 	left uint64 // missing payload of the last frame
 
 	stream *objectStream // nil unless it writes objects; then at is an index into the frames of stream.in
+	held   *heldObject   // usually nil
 }
 
 // Sequence is the group's number.
@@ -101,6 +102,9 @@ func (w *GroupWriter) writeLocked(p []byte) error {
 		return ErrWrongSize
 	}
 	w.left -= uint64(len(p))
+	if w.held != nil {
+		return w.compareLocked(p)
+	}
 	if w.feed != nil {
 		w.feed.bytes += uint64(len(p))
 	}
@@ -156,6 +160,10 @@ func (w *GroupWriter) Forward() (owed bool) { return w.flush(true) }
 func (w *GroupWriter) flush(gather bool) (deferred bool) {
 	t := w.g.track
 	t.mu.Lock()
+	if w.held != nil { // nothing has been written
+		t.mu.Unlock()
+		return false
+	}
 	var sub *Group
 	if w.stream != nil {
 		sub = w.stream.in

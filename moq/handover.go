@@ -69,9 +69,10 @@ func (s *feedSet) refuses(f *feed, sequence uint64) bool {
 // described is called when the source of f has described the track. That is all that it can do for an empty one.
 func (s *feedSet) described(f *feed) {
 	f.answered = true
-	if f.state == feedJoining && s.nothingToDeliver() {
+	if (f.state == feedJoining || s.shared) && s.nothingToDeliver() {
 		s.catchUp(f)
 	}
+	s.t.changed.Open()
 }
 
 func (s *feedSet) nothingToDeliver() bool {
@@ -95,6 +96,9 @@ func (s *feedSet) begun(f *feed, sequence uint64) {
 
 // catchUp records that f delivers, so that it takes over if it is joining.
 func (s *feedSet) catchUp(f *feed) {
+	if s.shared && !f.caughtUp && f.live() {
+		s.endRerouted(f)
+	}
 	f.caughtUp = true
 	if f.state == feedJoining {
 		s.promote(feedDraining)

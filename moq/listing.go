@@ -43,17 +43,27 @@ func (l *listing) report(key TrackKey) {
 // WatchTracks calls report for each available track with known info, and for later ones, until stop
 // is called; occasionally twice for the same. report is called with locks held, so it must not
 // block or call back. If the broadcast comes from elsewhere, only tracks that somebody reads, or
-// that were offered, are available.
+// that were offered at any relay, are available.
 func (b *Broadcast) WatchTracks(report func(TrackKey)) (stop func()) {
 	stop = b.listing.add(report)
 	b.mu.Lock()
 	defer b.mu.Unlock()
+	listed := make(map[TrackKey]bool)
 	for key, t := range b.tracks {
 		t.mu.Lock()
 		if t.info != nil && t.err == nil && !t.complete {
+			listed[key] = true
 			report(key)
 		}
 		t.mu.Unlock()
+	}
+	for _, p := range b.publishers {
+		for name := range p.tracks {
+			if key := (TrackKey{Name: name}); !p.local && !listed[key] {
+				listed[key] = true
+				report(key)
+			}
+		}
 	}
 	return stop
 }

@@ -28,6 +28,7 @@ type merger struct {
 	listed     bool  // readers of frames have been offered the group
 	skipped    bool  // ids have been passed over that may exist
 	superseded bool  // a later group has begun
+	released   bool  // one of several publishers has written to it and left in good order
 	failed     error // why the frames ended early
 
 	active time.Time // when it last changed
@@ -169,9 +170,12 @@ func (s *objectSet) appendFrame(ref objectRef) {
 	s.list()
 }
 
+// interrupted reports whether the group waits for another route.
+func (s *objectSet) interrupted() bool { return len(s.g.writers) == 0 && !s.released }
+
 // idle reports whether no stream is open, and nothing has arrived for a while.
 func (s *objectSet) idle() bool {
-	return len(s.open) == 0 && len(s.g.writers) > 0 && s.due(s.active.Add(reorderWait))
+	return len(s.open) == 0 && !s.interrupted() && s.due(s.active.Add(reorderWait))
 }
 
 // over reports whether no more objects are expected.
@@ -179,7 +183,7 @@ func (s *objectSet) over() bool {
 	switch {
 	case s.end.Set && s.next >= s.end.V && s.g.pending == 0:
 		return true
-	case !s.end.Set && !s.superseded, len(s.g.writers) == 0: // without a writer it waits for another route
+	case !s.end.Set && !s.superseded, s.interrupted():
 		return false
 	case len(s.open) == 0:
 		return s.idle()

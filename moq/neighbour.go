@@ -60,10 +60,10 @@ func (n *Neighbour) SetLink(now time.Time, l route.Link) {
 // path must be clean (see wire.CleanPath). Invalid routes (with a loop, or too long) are ignored
 // until they change.
 func (n *Neighbour) Announce(now time.Time, path string, s Source, r route.Route) {
-	if n.admits != nil && !n.announces(path) && !n.admits(path) {
+	if route.IsPublication(path) || n.admits != nil && !n.announces(path) && !n.admits(path) {
 		return
 	}
-	if len(r.Hops) > 1 {
+	if direct := len(r.Hops) == 2 && route.IsShared(r.Hops[0]); len(r.Hops) > 1 && !direct {
 		n.relay.Store(true)
 	}
 	n.learn(now, path, supply{source: s}, r)
@@ -100,7 +100,9 @@ func (n *Neighbour) learn(now time.Time, path string, s supply, r route.Route) {
 		}
 		known.drop(n.id)
 		known.supplies = append(known.supplies, s)
-		n.paths[path] = struct{}{}
+		if !route.IsPublication(path) {
+			n.paths[path] = struct{}{}
+		}
 		changes, _ := n.o.table.Learn(now, n.id, path, r) // a refused hop list counts as no route
 		return changes
 	})

@@ -65,6 +65,7 @@ type Clock interface {
 func (w *TrackWriter) SetProperties(p TrackProperties) {
 	w.t.mu.Lock()
 	defer w.t.mu.Unlock()
+	w.feed.properties = &p
 	if old := w.t.properties; old == nil || p.Extended && !old.Extended {
 		w.t.properties = &p
 		w.t.extended.Store(p.Extended || w.t.extended.Load())

@@ -112,6 +112,8 @@ func (w *GroupWriter) BeginObject(timestamp, size uint64, o Object) error {
 	g.track.mu.Lock()
 	defer g.track.mu.Unlock()
 	switch {
+	case g.set != nil && w.holdLocked(timestamp, size, o):
+		return nil
 	case g.set != nil:
 		return w.beginObjectLocked(timestamp, size, o)
 	case w.stream == nil:

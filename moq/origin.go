@@ -45,6 +45,8 @@ type Origin struct {
 	changed  gate.Gate                        // opens when any path changes
 	duec     chan struct{}                    // has a token when Due may have changed
 
+	publications map[string]map[string]publication // by namespace and path
+
 	monitor   monitor
 	protects  func(path string) bool // nil: none
 	protected map[string]struct{}    // paths that it matches and that have readers
@@ -61,6 +63,9 @@ type name struct {
 	began    time.Time  // when b did
 	second   supply     // that feeds b as well; zero = none
 	switched *Switch    // the last one; nil: none
+
+	several   bool // it is shared, and has more than one publisher
+	published bool // it is the path of a publication that has a route
 }
 
 // supply is what a connection offers under a path: a source, or for this process a broadcast.
@@ -100,7 +105,7 @@ func NewRoutedOrigin(cfg route.Config, cache *Cache) *Origin {
 		id: cfg.Self, cache: cache, table: route.New(cfg), names: make(map[string]*name), watchers: make(map[string]map[*Watcher]struct{}),
 		carries: make(map[string]struct{}), now: time.Unix(0, 0), duec: make(chan struct{}, 1), keeper: make(chan struct{}, 1),
 		monitor:   monitor{flows: make(map[string]*flow), orphans: make(map[*Broadcast]time.Time)},
-		protected: make(map[string]struct{}),
+		protected: make(map[string]struct{}), publications: make(map[string]map[string]publication),
 	}
 }
 
@@ -167,8 +172,13 @@ func (o *Origin) settleLocked(path string) {
 	n := o.names[path]
 	if n != nil {
 		n.supplies = slices.DeleteFunc(n.supplies, func(s supply) bool { return s.from.left })
-		serving, b := n.serving, n.b
+	}
+	if p, ok := route.ParsePublication(path); ok {
+		o.settlePublicationLocked(path, p, n)
+	} else if n != nil {
+		serving, b, pending := n.serving, n.b, len(o.moves)
 		o.serveLocked(path, n)
+		o.shareLocked(path, pending)
 		o.secondLocked(path, n, serving != n.serving || b != n.b)
 		o.forgetLocked(path, n)
 	}
@@ -208,7 +218,7 @@ func (o *Origin) serveLocked(path string, n *name) {
 	case s.own != nil:
 		o.replaceLocked(n, s.own)
 		o.carryLocked(path, s.own)
-	case n.b != nil && n.b.moves && n.from == best.Publisher():
+	case n.b != nil && n.b.moves && o.continuesLocked(path, n, best.Publisher()):
 		b, now := n.b, o.now
 		o.moves = append(o.moves, func() { b.reroute(s.source, now) })
 	default:

@@ -3,9 +3,11 @@ package moq
 import (
 	"errors"
 	"slices"
+
+	"github.com/moqmesh/moqmesh/internal/route"
 )
 
-// A name can have several publishers. The newest one serves, as it may be one that was restarted,
+// A name that is not shared (see publishers.go) can have several publishers, too. The newest one serves, as it may be one that was restarted,
 // but it may announce the broadcast before all its tracks exist. Tracks that it lacks are requested
 // from the others. When nobody reads them any more, the next reader tries the newest publisher
 // again.
@@ -107,5 +109,5 @@ func (w *TrackWriter) Publisher() uint64 {
 // MayComeFrom reports whether the broadcast can be that of a publisher, see [TrackWriter.Publisher].
 func (b *Broadcast) MayComeFrom(publisher uint64) bool {
 	own := b.publisher.Load()
-	return publisher == 0 || own == 0 || own == publisher
+	return publisher == 0 || own == 0 || own == publisher || route.IsShared(own) && route.IsShared(publisher)
 }

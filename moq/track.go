@@ -47,6 +47,8 @@ type Track struct {
 	unread    bool // it was opened for its info and has not been read yet; some sources already send
 	orphan    bool // its broadcast has been removed, so nothing is kept
 
+	heldFrom map[uint64]int // holders from HoldFrom, by relay
+
 	properties *TrackProperties // nil for a track of plain frames
 	request    groupRequest
 	reported   largestObject
@@ -62,10 +64,15 @@ type TrackKey struct {
 }
 
 func newTrack(key TrackKey, b *Broadcast, s Source) (*Track, *TrackWriter) {
+	t := newUnfedTrack(key, b)
+	return t, t.feeds.open(s, feedActive)
+}
+
+func newUnfedTrack(key TrackKey, b *Broadcast) *Track {
 	t := &Track{key: key, b: b, cache: b.cache, options: make(map[SubscribeOptions]int)}
 	t.published.Store(&emptyTrack)
 	t.feeds.t = t
-	return t, t.feeds.open(s, feedActive)
+	return t
 }
 
 // Key identifies the track in its broadcast.
@@ -298,14 +305,19 @@ func (t *Track) closeLocked(err error) {
 		return
 	}
 	t.err = err
+	t.dropGroupsLocked(err)
+	t.feeds.keepOnly(nil)
+	t.notifyLocked()
+}
+
+// dropGroupsLocked removes all groups, also the fetched ones.
+func (t *Track) dropGroupsLocked(err error) {
 	for len(t.groups) > 0 {
 		t.removeLocked(t.groups[len(t.groups)-1], err)
 	}
 	for _, f := range t.fetched {
 		t.removeLocked(f.g, err)
 	}
-	t.feeds.keepOnly(nil)
-	t.notifyLocked()
 }
 
 // dropOpenLocked ends unfinished groups.

@@ -194,7 +194,7 @@ func (w *Watcher) reportLocked(path string) (ev Event, ok bool) {
 		return ev, true
 	case old == nil:
 		ev.Change = Started
-	case !old.continues(now):
+	case !old.continues(now), !w.reader.Publications && old.takenOver(now):
 		ev.Change = Replaced
 	case old.b != now.b || !alike(old.route, now.route):
 		ev.Change, ev.Rerouted = Updated, !slices.Equal(old.route.Hops, now.route.Hops)
@@ -220,6 +220,12 @@ func (t *report) continues(now *report) bool {
 	return t.route.Publisher() != 0 && t.route.Publisher() == now.route.Publisher()
 }
 
+// takenOver says whether a shared namespace has another id. Relays keep its other tracks, but to anybody else it is another
+// broadcast.
+func (t *report) takenOver(now *report) bool {
+	return route.IsShared(t.route.Publisher()) && t.route.Publisher() != now.route.Publisher()
+}
+
 // offerLocked is what a reader should know of path; nil: nothing.
 func (o *Origin) offerLocked(path string, r Reader) *report {
 	c, ok := o.table.Offer(path, r.route())
@@ -227,7 +233,7 @@ func (o *Origin) offerLocked(path string, r Reader) *report {
 		return nil
 	}
 	offered := &report{route: c}
-	if n := o.names[path]; n != nil && n.from == c.Publisher() {
+	if n := o.names[path]; n != nil && o.continuesLocked(path, n, c.Publisher()) {
 		offered.b = n.b
 	}
 	return offered

@@ -128,7 +128,9 @@ func (t *Table) Others(name string) (list []Choice) {
 	for i := range e.routes {
 		r := &e.routes[i]
 		circles := slices.ContainsFunc(e.downstream, func(k *link) bool { return r.link == k || r.through(k.ID) })
-		if e.usable(r) && !r.link.gone && !circles && r.choice(Only).Publisher() != current.choice(Only).Publisher() {
+		other, serving := r.choice(Only), current.choice(Only)
+		differs := other.Publisher() != serving.Publisher() || other.FirstRelay() != serving.FirstRelay()
+		if e.usable(r) && !r.link.gone && !circles && differs {
 			others = append(others, r)
 		}
 	}

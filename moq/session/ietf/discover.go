@@ -36,7 +36,7 @@ func (s *Session) discover(ctx context.Context) error {
 	if _, ok := answer.(moqt.RequestOK); !ok {
 		return unexpected(answer)
 	}
-	listed := make(map[string]moqt.TrackNamespace) // by their fields
+	listed := make(map[string]func()) // what withdraws each, by its fields
 	for {
 		m, err := x.receive(ctx)
 		if peering.IsViolation(err) {
@@ -47,8 +47,8 @@ func (s *Session) discover(ctx context.Context) error {
 			if s.lost(err) {
 				return nil // the session has ended, which is not a withdrawal
 			}
-			for _, ns := range listed {
-				s.forget(ns)
+			for _, withdraw := range listed {
+				withdraw()
 			}
 			return nil
 		}
@@ -59,22 +59,22 @@ func (s *Session) discover(ctx context.Context) error {
 }
 
 // takeListed handles a message about the peer's namespaces.
-func (s *Session) takeListed(listed map[string]moqt.TrackNamespace, m moqt.Message) error {
+func (s *Session) takeListed(listed map[string]func(), m moqt.Message) error {
 	switch m := m.(type) {
 	case moqt.Namespace:
 		key := strings.Join(m.Suffix, "\x00")
 		_, again := listed[key]
 		switch err := s.learn(m.Suffix, m.Route, again); { // there is no way to refuse it
-		case err == nil:
-			listed[key] = m.Suffix
+		case err == nil && !again:
+			listed[key] = s.publishNamespace(m.Suffix)
 		case errors.Is(err, errUnauthorized):
 			s.noteIgnored(m.Suffix)
 		}
 	case moqt.NamespaceDone:
 		key := strings.Join(m.Suffix, "\x00")
-		if _, known := listed[key]; known {
+		if withdraw, known := listed[key]; known {
 			delete(listed, key)
-			s.forget(m.Suffix)
+			withdraw()
 		}
 	case moqt.PublishSkipped:
 	default:
@@ -97,7 +97,7 @@ func (s *Session) takeNamespace(ctx context.Context, x exchange, m moqt.PublishN
 		s.refuse(x, moqt.ForPublishNamespace, err)
 		return nil
 	}
-	defer s.forget(m.Namespace)
+	defer s.publishNamespace(m.Namespace)()
 	if err := x.send(s.namespaceOK(moqt.ForPublishNamespace, x)); err != nil {
 		x.cancel()
 		return nil
@@ -107,6 +107,26 @@ func (s *Session) takeNamespace(ctx context.Context, x exchange, m moqt.PublishN
 	<-asked.Done()
 	x.finish()
 	return nil
+}
+
+// publishNamespace follows learn for a namespace in which the peer may have any track. withdraw undoes both.
+func (s *Session) publishNamespace(ns moqt.TrackNamespace) (withdraw func()) {
+	path, _ := ns.Path()
+	end := s.announcePublication(path, route.Publication{})
+	return func() {
+		end()
+		s.forget(ns)
+	}
+}
+
+// assume is Assume for a session that runs.
+func (s *Session) assume(path string) error {
+	ns := moqt.SplitPath(path)
+	err := s.learn(ns, moqt.Route{}, false)
+	if err == nil {
+		s.publishNamespace(ns) // it ends with the session
+	}
+	return err
 }
 
 // readvertised handles changes of an advertised namespace. They come as an update or as another
@@ -150,6 +170,9 @@ type learntName struct {
 	requests int
 	source   *upstream
 	release  func() // from [peering.Peer.Publishing]
+
+	sharedID uint64 // first hop of its route; 0 unless the peer shares it
+	tookOver bool   // see takeOver
 }
 
 // joinOrigin adds the session to the origin.
@@ -164,7 +187,7 @@ func (s *Session) joinOrigin() {
 	k.n, k.names = s.peer.Join(cost), make(map[string]*learntName)
 	k.mu.Unlock()
 	for _, path := range k.assumed {
-		s.learn(moqt.SplitPath(path), moqt.Route{}, false)
+		_ = s.assume(path) // a path that the peer may not publish is left out
 	}
 }
 
@@ -196,14 +219,20 @@ func (s *Session) learn(ns moqt.TrackNamespace, r moqt.Route, again bool) error 
 		}
 		watchdog := ingress.NewWatchdog(k.n, s.peer.Path(path), s.peer.Limits.Request, s.peer.Silent)
 		name = &learntName{source: &upstream{s: s, path: path, watchdog: watchdog}, release: release}
+		if s.shares() {
+			name.sharedID = s.peer.Access.Origin.SharedID(s.peer.Path(path), core.RandomID())
+		}
 		k.names[path] = name
 		s.peer.Admitted.Ingress.AnnouncesStarted.Add(1)
 	}
 	if !again {
 		name.requests++
 	}
-	k.n.Announce(time.Now(), s.peer.Path(path), name.source,
-		s.peer.Route(route.Route{Hops: slices.Clone(r.HopPath), Warm: r.Cost, Cold: r.Cost}, r.Metrics))
+	announced := s.peer.Route(route.Route{Hops: slices.Clone(r.HopPath), Warm: r.Cost, Cold: r.Cost}, r.Metrics)
+	if name.sharedID != 0 {
+		announced = sharedRoute(name.sharedID)
+	}
+	k.n.Announce(time.Now(), s.peer.Path(path), name.source, announced)
 	return nil
 }
 

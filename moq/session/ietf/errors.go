@@ -106,9 +106,42 @@ var streamCodes = []struct {
 // httpNotFound is used by browsers and older Rust peers instead of DOES_NOT_EXIST.
 const httpNotFound = 404
 
+// publisherSaid returns the message with which a publisher has refused or ended a track, if err is that.
+func publisherSaid[M moqt.Message](err error) (m M, ok bool) {
+	if r, is := errors.AsType[*peering.Refusal](err); is {
+		m, ok = r.Message.(M)
+	}
+	return m, ok
+}
+
+// failedDone returns the last message of a subscription that ends with an error.
+func failedDone(id uint64, err error) moqt.PublishDone {
+	m, ok := publisherSaid[moqt.PublishDone](err)
+	if !ok {
+		m.Status, m.Reason = doneStatus(err), err.Error()
+	}
+	m.RequestID = id
+	return m
+}
+
+// keepMessage adds the peer's message to the error that it means, if we are a relay, which passes it on.
+func (s *Session) keepMessage(m moqt.Message, means error) error {
+	if !s.peer.Config.Setup.Tracks {
+		return means
+	}
+	return peering.NewRefusal(m, means)
+}
+
 // modelError translates the end of a request, stream or connection into an error of package moq. It
 // returns other errors unchanged.
 func (s *Session) modelError(err error) error {
+	if refused, ok := errors.AsType[refusal](err); ok {
+		return s.keepMessage(refused.RequestError, s.meaningOf(err))
+	}
+	return s.meaningOf(err)
+}
+
+func (s *Session) meaningOf(err error) error {
 	var (
 		refused refusal
 		reset   *core.StreamError

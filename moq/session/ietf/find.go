@@ -4,6 +4,7 @@ import (
 	"context"
 	"errors"
 	"strings"
+	"sync/atomic"
 	"time"
 
 	"github.com/moqmesh/moqmesh/moq"
@@ -28,7 +29,11 @@ func nameable(path string) bool {
 }
 
 // reader identifies the peer when it looks up routes.
-func (s *Session) reader() moq.Reader { return s.peer.Reader(s.peerSetup.Hop().V, s.allowed) }
+func (s *Session) reader() moq.Reader {
+	r := s.peer.Reader(s.peerSetup.Hop().V, s.allowed)
+	r.Itself = s.shares()
+	return r
+}
 
 // findWithin is like find, but waits for the namespace to appear, at least briefly.
 func (s *Session) findWithin(ctx context.Context, ns moqt.TrackNamespace, wait time.Duration) (*moq.Broadcast, string, error) {
@@ -51,6 +56,55 @@ func (s *Session) findWithin(ctx context.Context, ns moqt.TrackNamespace, wait t
 	return b, suffix, err
 }
 
+// beginWithin is begin, but until the peer's RENDEZVOUS_TIMEOUT it also waits for a track that the publishers of its
+// namespace do not have yet. Those who do not send PUBLISH have to be asked again.
+func (u *subscription) beginWithin(ctx context.Context) error {
+	patience := &u.m.Params.RendezvousTimeout.V
+	if *patience <= 0 {
+		return u.begin(ctx)
+	}
+	deadline := time.Now().Add(min(*patience, longestRendezvous))
+	for pause := shortRendezvous / 2; ; pause = min(2*pause, longestPause) {
+		err := u.begin(ctx)
+		if !errors.Is(err, moq.ErrNotFound) && !errors.Is(err, moq.ErrUnroutable) || reserved(u.m.Track.Namespace) {
+			return err
+		}
+		if u.v != nil {
+			u.v.Leave()
+			<-u.v.Done()
+			u.v = nil
+		}
+		u.s.awaitTrack(ctx, u.m.Track, min(pause, time.Until(deadline)))
+		if *patience = time.Until(deadline); *patience <= 0 || ctx.Err() != nil {
+			return errUnpublished
+		}
+	}
+}
+
+// longestPause is the longest time between two requests for a track that a subscription waits for.
+const longestPause = time.Second
+
+// awaitTrack waits until a track is published from now on, but no longer than wait.
+func (s *Session) awaitTrack(ctx context.Context, track moqt.Track, wait time.Duration) {
+	ctx, cancel := context.WithTimeout(ctx, wait)
+	defer cancel()
+	if b, suffix, err := s.find(ctx, track.Namespace); err == nil {
+		var watching atomic.Bool
+		defer b.WatchTracks(func(key moq.TrackKey) {
+			if watching.Load() && key == (moq.TrackKey{Suffix: suffix, Name: track.Name}) {
+				cancel()
+			}
+		})()
+		watching.Store(true)
+	}
+	<-ctx.Done()
+}
+
+// reserved reports whether the drafts keep a namespace for the session itself.
+func reserved(ns moqt.TrackNamespace) bool {
+	return len(ns) > 0 && (ns[0] == "." || ns[0] == ".session")
+}
+
 // shortRendezvous is how long a subscription waits by default. If a publisher and a viewer start
 // together, either can be first.
 const shortRendezvous = 250 * time.Millisecond
@@ -61,7 +115,7 @@ const longestRendezvous = time.Minute
 // find returns the broadcast for a namespace of the peer.
 func (s *Session) find(ctx context.Context, ns moqt.TrackNamespace) (b *moq.Broadcast, suffix string, err error) {
 	path, err := ns.Path()
-	if err != nil || len(ns) > 0 && (ns[0] == "." || ns[0] == ".session") {
+	if err != nil || reserved(ns) {
 		return nil, "", moq.ErrNotFound // no broadcast can have such a name, or the drafts reserve it
 	}
 	abs := s.peer.Path(path)

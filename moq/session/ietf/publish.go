@@ -4,6 +4,7 @@ import (
 	"context"
 	"time"
 
+	"github.com/moqmesh/moqmesh/internal/route"
 	"github.com/moqmesh/moqmesh/moq"
 	"github.com/moqmesh/moqmesh/moq/wire/moqt"
 )
@@ -19,7 +20,10 @@ type offered struct {
 
 // takeWait is how long an offered track waits to be opened. That happens immediately, or not at all
 // if another route serves the namespace.
-const takeWait = time.Second
+const (
+	takeWait  = time.Second
+	takeAgain = takeWait / 4
+)
 
 // takePublish adds a track that the peer publishes without a request. The track is held from then
 // on, so that its data is available to later readers.
@@ -37,26 +41,47 @@ func (s *Session) takePublish(ctx context.Context, x exchange, m moqt.Publish) e
 		return nil
 	}
 	defer s.forget(m.Track.Namespace)
+	path, _ := m.Track.Namespace.Path()
+	key, u := moq.TrackKey{Name: m.Track.Name}, s.learnt.source(path)
 	o := &offered{x: x, m: m, taken: make(chan struct{}), over: make(chan struct{})}
-	drop, err := s.openOffered(o)
+	u.offered.Store(key, o)
+	defer u.offered.CompareAndDelete(key, o)
+	defer s.publishing.join(trackName{path, key.Name})()
+	defer s.announcePublication(path, route.Publication{OneTrack: true, Track: key.Name})()
+	drop, err := s.holdUntilTaken(ctx, path, o)
 	if err != nil {
 		s.refuse(x, moqt.ForPublish, err)
 		return nil
 	}
 	defer drop()
 	select {
-	case <-o.taken:
-	case <-time.After(takeWait):
-		s.refuse(x, moqt.ForPublish, errUninterested)
-		return nil
-	case <-ctx.Done():
-		return nil
-	}
-	select {
 	case <-o.over:
 	case <-ctx.Done():
 	}
 	return nil
+}
+
+// holdUntilTaken opens an offered track until that has made us accept it. Once is not enough if the peer is refusing a
+// subscription to the track at the same time.
+func (s *Session) holdUntilTaken(ctx context.Context, path string, o *offered) (drop func(), err error) {
+	earlier := func() {}
+	defer func() { earlier() }()
+	for range takeWait / takeAgain {
+		if drop, err = s.holdOffered(path, o.m.Track.Name); err != nil {
+			return nil, err
+		}
+		earlier()
+		earlier = func() {}
+		select {
+		case <-o.taken:
+			return drop, nil
+		case <-ctx.Done():
+			return drop, nil
+		case <-time.After(takeAgain):
+			earlier = drop
+		}
+	}
+	return nil, errUninterested
 }
 
 // learnImplied adds the namespace of a track that the peer offers. If that is advertised, it keeps its route, since
@@ -77,23 +102,15 @@ func (s *Session) ownPath() []uint64 {
 	return []uint64{s.peerSetup.Hop().V}
 }
 
-// openOffered opens the track at the peer, if its route serves the namespace.
-func (s *Session) openOffered(o *offered) (drop func(), err error) {
-	path, _ := o.m.Track.Namespace.Path()
-	key := moq.TrackKey{Name: o.m.Track.Name}
-	u := s.learnt.source(path)
-	u.offered.Store(key, o)
-	b, suffix, err := s.peer.Access.Origin.Find(s.peer.Path(path), moq.Reader{})
+// holdOffered opens a track at the peer, if the peer is a source of its broadcast.
+func (s *Session) holdOffered(path, name string) (drop func(), err error) {
+	origin := s.peer.Access.Origin
+	b, suffix, err := origin.Find(s.peer.Path(path), moq.Reader{})
 	if err != nil || suffix != "" {
-		u.offered.Delete(key)
 		return nil, errUninterested
 	}
-	t, err := b.Hold(key)
-	if err != nil {
-		u.offered.Delete(key)
-		return nil, err
-	}
-	return func() { u.offered.CompareAndDelete(key, o); t.Drop() }, nil
+	_, drop, err = b.HoldFrom(moq.TrackKey{Name: name}, origin.ID()) // publishers at other relays are left to viewers
+	return drop, err
 }
 
 // accept accepts the offer and returns it as the answer to a subscription. updated: an update was
@@ -153,7 +170,7 @@ func (u *subscription) publish(ctx context.Context) error {
 	defer leave()
 	if err := u.deliver(b, key); err != nil {
 		u.out.err = err
-		x.send(moqt.PublishDone{RequestID: x.id(), Status: doneStatus(err), Reason: err.Error()})
+		x.send(failedDone(x.id(), err))
 		x.finish()
 		return err
 	}

@@ -53,6 +53,9 @@ func (p *pull) follow(ctx context.Context) (over bool, err error) {
 	for {
 		want, changed := p.w.Demand()
 		requestDue := p.update(want)
+		if p.w.TookOver() {
+			p.s.takeOver(p.u.path)
+		}
 		var unwanted <-chan time.Time
 		switch {
 		case want.Over, young == nil && p.in.MissesNewest(want):
@@ -151,14 +154,23 @@ func (p *pull) awaitDone(ctx context.Context, done *moqt.PublishDone) error {
 
 // settle waits for the rest of a track that the peer has ended.
 func (p *pull) settle(ctx context.Context, done moqt.PublishDone) error {
-	switch {
-	case done.Status == moqt.DoneGoingAway:
-		return moq.ErrClosed
-	case done.Status == moqt.DoneMalformedTrack:
-		return moq.ErrMalformed
-	case done.Status != moqt.DoneTrackEnded && done.Status != moqt.DoneSubscriptionEnded:
-		return fmt.Errorf("subscription ended: %s (%s): %w", done.Status, done.Reason, moq.ErrCancelled)
+	switch done.Status {
+	case moqt.DoneTrackEnded, moqt.DoneSubscriptionEnded:
+		return p.awaitStreams(ctx, done)
+	case moqt.DoneGoingAway:
+		if p.s.shares() { // another session may continue after its last objects, so those must reach the viewers
+			_ = p.awaitStreams(ctx, done) // the track ends either way
+			time.Sleep(ingress.Grace / 2)
+		}
+		return p.s.keepMessage(done, moq.ErrClosed)
+	case moqt.DoneMalformedTrack:
+		return p.s.keepMessage(done, moq.ErrMalformed)
 	}
+	return p.s.keepMessage(done, fmt.Errorf("subscription ended: %s (%s): %w", done.Status, done.Reason, moq.ErrCancelled))
+}
+
+// awaitStreams waits for the streams that the peer has counted.
+func (p *pull) awaitStreams(ctx context.Context, done moqt.PublishDone) error {
 	rest := func(count, _ uint64) (missing bool, quiet time.Duration) {
 		if !done.Streams.OK || done.Streams.V == 0 { // some peers do not count them
 			return false, ingress.Grace

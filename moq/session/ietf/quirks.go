@@ -94,5 +94,5 @@ func (s *Session) Assume(path string) bool {
 		k.assumed = append(k.assumed, path)
 	}
 	k.mu.Unlock()
-	return !running || s.learn(moqt.SplitPath(path), moqt.Route{}, false) == nil
+	return !running || s.assume(path) == nil
 }

@@ -182,6 +182,9 @@ func (s *Session) decline(x exchange, kind moqt.Request, err error) {
 	s.peer.Log.Debug("request refused", "err", err)
 	m := moqt.RequestError{For: kind, RequestID: x.id()}
 	m.Code, m.Reason = s.refusalOf(err)
+	if said, ok := publisherSaid[moqt.RequestError](err); ok {
+		m.Code, m.Number, m.Retry, m.Reason = said.Code, said.Number, said.Retry, said.Reason
+	}
 	if x.send(m) != nil {
 		x.cancel()
 		return

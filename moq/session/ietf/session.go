@@ -33,8 +33,9 @@ type Session struct {
 
 	firstIgnored sync.Once // see noteIgnored
 
-	reading  reading  // tracks that the peer reads
-	prefixes prefixes // for which it has requested all tracks
+	reading    reading  // tracks that the peer reads
+	publishing reading  // tracks that it has sent PUBLISH for
+	prefixes   prefixes // for which it has requested all tracks
 
 	advertised    core.Slots // PUBLISH_NAMESPACE of the peer, which do not count as Requests
 	subscriptions core.Slots // subscriptions of the peer

@@ -192,10 +192,13 @@ func (c *trackWatch) find(at string, key moq.TrackKey) {
 	}
 }
 
-// offer publishes a track to the peer, unless the peer already reads it. If the peer has too many
+// offer publishes a track to the peer, unless the peer reads or publishes it. If the peer has too many
 // subscriptions, it is told that the track was skipped, if the draft allows that.
 func (c *trackWatch) offer(key moq.TrackKey, subscribeParams moqt.Params) {
 	s, path := c.s, c.s.relative(key.Suffix)
+	if s.publishing.has(trackName{path, key.Name}) {
+		return
+	}
 	leave, first := s.reading.claim(trackName{path, key.Name})
 	if !first {
 		return
@@ -231,7 +234,7 @@ func (c *trackWatch) offer(key moq.TrackKey, subscribeParams moqt.Params) {
 // trackName identifies a track for the peer.
 type trackName struct{ path, name string }
 
-// reading are the tracks that the peer reads, or is about to read.
+// reading is a set of tracks, such as those that the peer reads or is about to read.
 type reading struct {
 	mu     sync.Mutex // guards tracks
 	tracks map[trackName]int
@@ -242,6 +245,12 @@ func (r *reading) join(t trackName) (leave func()) {
 	r.mu.Lock()
 	defer r.mu.Unlock()
 	return r.joinLocked(t)
+}
+
+func (r *reading) has(t trackName) bool {
+	r.mu.Lock()
+	defer r.mu.Unlock()
+	return r.tracks[t] > 0
 }
 
 // claim is like join, but returns false if the peer already wants the track.

@@ -3,6 +3,7 @@ package ietf
 import (
 	"cmp"
 	"context"
+	"errors"
 	"sync"
 	"time"
 
@@ -41,6 +42,10 @@ func (s *Session) breakOff(w ingress.Breakable, err error) (cut bool) {
 	if peering.IsViolation(err) {
 		s.peer.Fail(err)
 	}
+	if _, done := publisherSaid[moqt.PublishDone](err); done && s.shares() { // no other route leads to this publisher
+		w.Abort(err)
+		return false
+	}
 	if cut = peering.IsViolation(err) || s.lost(err); cut {
 		w.Lose(moq.ErrClosed)
 	} else {
@@ -54,7 +59,7 @@ func (s *Session) lost(err error) bool {
 	if s.peer.Conn.Context().Err() != nil || core.Ended(err) {
 		return true
 	}
-	return s.modelError(err) == moq.ErrClosed && peering.EndsSoon(s.peer.Conn.Context())
+	return errors.Is(s.modelError(err), moq.ErrClosed) && peering.EndsSoon(s.peer.Conn.Context())
 }
 
 // track returns the peer's name for a track.

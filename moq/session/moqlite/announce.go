@@ -6,6 +6,7 @@ import (
 	"github.com/moqmesh/moqmesh/moq"
 	"github.com/moqmesh/moqmesh/moq/session/core"
 	"github.com/moqmesh/moqmesh/moq/session/internal/peering"
+	"github.com/moqmesh/moqmesh/moq/wire"
 	"github.com/moqmesh/moqmesh/moq/wire/lite"
 )
 
@@ -42,6 +43,9 @@ func (s *Session) serveAnnounce(ctx context.Context, q *request) error {
 	}
 	r.Hidden = r.Hidden || m.Hidden
 	r.Metrics = s.v.HasAnnounceIDs() && s.peerSetup.Metrics // reader has waited for the setup
+	if r.Publications {
+		r.Allow = func(path string) bool { return s.allowed(namespaceOf(path)) && wire.PathFits(path) }
+	}
 	a := &announcer{s: s, q: q, ids: make(map[string]uint64), compressor: lite.NewAnnounceCompressor(s.v)}
 	a.w = s.peer.Updates(m.Prefix, r)
 	defer a.w.Close()

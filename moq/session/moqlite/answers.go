@@ -21,6 +21,12 @@ func (c *pull) readAnswers() error {
 		if c.objects {
 			c.readStreamCount(r)
 		}
+		if c.s.routesTracks() {
+			if err := readRefusal(r); err != nil {
+				c.watchdog.Heard()
+				return err
+			}
+		}
 		kind, body, err := lite.ReadSubscribeAnswer(r, c.s.v, buf)
 		if errors.Is(err, os.ErrDeadlineExceeded) {
 			return fmt.Errorf("await acceptance: %w", moq.ErrTimeout)

@@ -28,6 +28,20 @@ type learnt struct {
 	release func()    // from [peering.Peer.Publishing]
 }
 
+// sharedSource is the source of a namespace and its publications. A feed from it continues whichever of them ends.
+type sharedSource struct {
+	upstream
+	users int
+}
+
+// namespaceOf returns the path itself, unless it is that of a publication.
+func namespaceOf(path string) string {
+	if p, ok := route.ParsePublication(path); ok {
+		return p.Namespace
+	}
+	return path
+}
+
 // discovery reads the peer's announcements and updates our origin. It belongs to one goroutine.
 type discovery struct {
 	s   *Session
@@ -36,9 +50,10 @@ type discovery struct {
 
 	bySuffix map[string]*learnt
 	byID     map[uint64]*learnt
-	taken    int    // how many of them are in our origin
-	refused  uint64 // active ids that are not in byID, as they were refused
-	next     uint64 // id of the next START
+	sources  map[string]*sharedSource // by namespace
+	taken    int                      // how many of them are in our origin
+	refused  uint64                   // active ids that are not in byID, as they were refused
+	next     uint64                   // id of the next START
 	expander *lite.AnnounceExpander
 	pace     peering.Pace
 	metrics  []byte // of the announcement that comes next
@@ -47,6 +62,7 @@ type discovery struct {
 // discover requests all announcements and reads them until the stream ends.
 func (s *Session) discover(ctx context.Context) error {
 	d := &discovery{s: s, bySuffix: make(map[string]*learnt), byID: make(map[uint64]*learnt), expander: lite.NewAnnounceExpander(s.v)}
+	d.sources = make(map[string]*sharedSource)
 	d.expander.Most = 2 * s.peer.Limits.Announcements
 	d.pace = peering.AnnouncePace(s.peer.Limits.Announcements, &s.peer.Admitted.Ingress.AnnouncesLate)
 	d.n = s.peer.Join(s.wireCost())
@@ -110,7 +126,7 @@ func (d *discovery) start(suffix string, hops []uint64, cost lite.Cost) (*learnt
 	if d.bySuffix[suffix] != nil {
 		return nil, fmt.Errorf("path %q is already announced", suffix)
 	}
-	granted, release := d.s.peer.Publishing(suffix)
+	granted, release := d.s.peer.Publishing(namespaceOf(suffix))
 	l := &learnt{path: d.s.peer.Path(suffix), suffix: suffix, release: release}
 	if !d.admit(l, granted) {
 		release()
@@ -136,10 +152,28 @@ func (d *discovery) admit(l *learnt, granted bool) bool {
 		d.s.peer.Surplus(core.LimitAnnouncements, fmt.Errorf("more than %d announcements", most))
 		return false
 	default:
-		l.source = &upstream{d.s, l.suffix, ingress.NewWatchdog(d.n, l.path, d.s.peer.Limits.Request, d.s.peer.Silent)}
+		l.source = d.takeSource(namespaceOf(l.suffix))
 		d.taken++
 	}
 	return true
+}
+
+func (d *discovery) takeSource(namespace string) *upstream {
+	source := d.sources[namespace]
+	if source == nil {
+		watchdog := ingress.NewWatchdog(d.n, d.s.peer.Path(namespace), d.s.peer.Limits.Request, d.s.peer.Silent)
+		source = &sharedSource{upstream: upstream{d.s, namespace, watchdog}}
+		d.sources[namespace] = source
+	}
+	source.users++
+	return &source.upstream
+}
+
+func (d *discovery) giveSource(namespace string) {
+	source := d.sources[namespace]
+	if source.users--; source.users == 0 {
+		delete(d.sources, namespace)
+	}
 }
 
 func (d *discovery) end(l *learnt) {
@@ -147,6 +181,7 @@ func (d *discovery) end(l *learnt) {
 	d.s.peer.Admitted.Ingress.AnnouncesEnded.Add(1)
 	if l.source != nil {
 		d.taken--
+		d.giveSource(l.source.path)
 		d.n.Withdraw(time.Now(), l.path)
 	}
 	delete(d.bySuffix, l.suffix)
@@ -164,8 +199,12 @@ func (d *discovery) use(l *learnt, hops []uint64, cost lite.Cost) {
 	if d.s.v >= lite.V05 { // the sender leaves itself out
 		hops = append(slices.Clone(hops), d.hop)
 	}
-	r := route.Route{Hops: hops, Warm: cost.Warm, Cold: cost.Cold}
-	d.n.Announce(time.Now(), l.path, l.source, d.s.peer.Route(r, d.metrics))
+	r := d.s.peer.Route(route.Route{Hops: hops, Warm: cost.Warm, Cold: cost.Cold}, d.metrics)
+	if p, ok := route.ParsePublication(l.path); ok && l.suffix != "" && d.s.routesTracks() {
+		d.n.AnnouncePublication(time.Now(), p, l.source, r)
+	} else {
+		d.n.Announce(time.Now(), l.path, l.source, r)
+	}
 }
 
 // wireCost returns which costs announcements of this version carry.

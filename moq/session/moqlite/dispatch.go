@@ -3,6 +3,7 @@ package moqlite
 import (
 	"bufio"
 	"context"
+	"errors"
 	"fmt"
 	"io"
 	"time"
@@ -44,6 +45,8 @@ type request struct {
 	publisher  uint64 // that a subscription is for; 0 = any
 	objects    bool   // it uses the extension for objects
 	lastObject uint64 // that such a fetch wants
+	tracks     bool   // it uses the extension for tracks
+	relay      uint64 // whose publishers it wants; 0 = all
 }
 
 var requestClasses = map[lite.BidiStream]core.Class{
@@ -80,6 +83,12 @@ func (s *Session) readRequest(q *request) (lite.BidiStream, error) {
 	q.SetReadDeadline(time.Now().Add(s.peer.Limits.Request))
 	t, err := s.v.Encoding().ReadVarint(q.r)
 	kind := lite.BidiStream(t)
+	if extended, ok := trackRequests[kind]; ok && s.peer.Config.Setup.Tracks {
+		kind, q.tracks = extended, true
+		if q.relay, err = wire.QUIC.ReadVarint(q.r); err != nil {
+			return kind, fmt.Errorf("read request: %w", err)
+		}
+	}
 	if plain, ok := objectRequests[kind]; ok && s.peer.Config.Setup.Objects && s.v.HasSetup() {
 		kind, q.objects = plain, true
 	}
@@ -150,8 +159,18 @@ func (s *Session) limit(stream core.Stream, l core.Limit) {
 
 // reject refuses a request with the code for err.
 func (q *request) reject(err error) {
-	q.Reset(egress.StreamCode(err))
+	endWith(q.Stream, q.tracks, err)
 	q.Stop(core.StreamCancelled)
+}
+
+// endWith ends the answers to a request because of err. With the extension for tracks a publisher's refusal is passed on.
+func endWith(stream core.SendStream, tracks bool, err error) {
+	refusal, ok := errors.AsType[*peering.Refusal](err)
+	if !ok || !tracks || stream.TryWrite(appendRefusal(nil, refusal)) != nil {
+		stream.Reset(egress.StreamCode(err))
+		return
+	}
+	closeAfterMessage(stream)
 }
 
 // send writes a control message.

@@ -27,7 +27,9 @@ func (s *Session) reader(ctx context.Context, excludeHop uint64) (moq.Reader, er
 		}
 		excludeHop = setup.Hop
 	}
-	return s.peer.Reader(excludeHop, s.allowed), nil
+	r := s.peer.Reader(excludeHop, s.allowed)
+	r.Publications = s.routesTracks()
+	return r, nil
 }
 
 // pulling records that the peer pulls a broadcast through us, if it is a relay. release ends that
@@ -75,7 +77,7 @@ func (s *Session) hold(ctx context.Context, broadcast, track string) (*moq.Track
 	if err != nil {
 		return nil, err
 	}
-	return b.Hold(moq.TrackKey{Suffix: suffix, Name: track})
+	return b.Hold(moq.TrackKey{Suffix: suffix, Name: s.trackName(track)})
 }
 
 // lookup is the broadcast that served a subscription or a request for track info.

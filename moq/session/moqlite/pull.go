@@ -11,6 +11,7 @@ import (
 	"github.com/moqmesh/moqmesh/moq/session/core"
 	"github.com/moqmesh/moqmesh/moq/session/internal/egress"
 	"github.com/moqmesh/moqmesh/moq/session/internal/ingress"
+	"github.com/moqmesh/moqmesh/moq/wire"
 	"github.com/moqmesh/moqmesh/moq/wire/lite"
 )
 
@@ -62,16 +63,21 @@ func (u *upstream) subscribe(ctx context.Context, w *moq.TrackWriter, want moq.D
 	c.id = u.s.register(c)
 	defer u.s.unregister(c)
 	kind := lite.StreamSubscribe
-	if c.objects {
+	if u.s.routesTracks() {
+		kind = streamSubscribeAt
+	} else if c.objects {
 		kind = streamSubscribeObjects
 	} else if u.s.peer.Config.Setup.Metrics && closed(u.s.setupc) && u.s.peerSetup.Metrics {
 		kind = lite.StreamSubscribeFrom
 	}
 	c.stream, err = u.s.request(ctx, kind, core.ClassSubscribe, func(b []byte) []byte {
+		if kind == streamSubscribeAt {
+			b = wire.AppendVarint(b, w.Relay())
+		}
 		if kind != lite.StreamSubscribe {
 			b = u.s.v.Encoding().AppendVarint(b, w.Publisher())
 		}
-		m := lite.Subscribe{ID: c.id, Broadcast: c.broadcast, Track: w.Key().Name, Preferences: said}
+		m := lite.Subscribe{ID: c.id, Broadcast: c.broadcast, Track: u.s.wireName(w.Key().Name), Preferences: said}
 		return m.Append(b, u.s.v)
 	})
 	if err != nil {
@@ -280,6 +286,11 @@ func (c *pull) datagram(d moq.Datagram) error {
 
 // finish ends the track after the peer has ended it.
 func (c *pull) finish(ctx context.Context, err error) error {
+	if finished(err) { // the peer has given the last objects time to arrive
+		c.stream.Close()
+		c.w.Finish()
+		return nil
+	}
 	if err != nil {
 		return err
 	}

@@ -2,6 +2,7 @@ package moqlite
 
 import (
 	"errors"
+	"sync/atomic"
 
 	"github.com/moqmesh/moqmesh/moq"
 	"github.com/moqmesh/moqmesh/moq/session/core"
@@ -17,6 +18,9 @@ type served struct {
 	id      uint64
 	stream  core.SendStream // the subscribe stream, for answers
 	objects bool            // it uses the extension for objects
+	tracks  bool            // and that for tracks
+
+	departure atomic.Pointer[error] // see endOnDeparture; any goroutine can set it
 
 	answers   []byte // control messages that were not written yet
 	began     bool   // SUBSCRIBE_START was sent
@@ -105,8 +109,14 @@ func (v *served) sendAnswers() bool {
 	return true
 }
 
-// Failed resets the subscription.
-func (v *served) Failed(err error) { v.stream.Reset(egress.StreamCode(err)) }
+// Failed ends the subscription with an error.
+func (v *served) Failed(err error) { endWith(v.stream, v.tracks, err) }
 
 // Left ends the stream.
-func (v *served) Left() { v.stream.Close() }
+func (v *served) Left() {
+	if reason := v.departure.Load(); reason != nil {
+		v.Failed(*reason)
+		return
+	}
+	v.stream.Close()
+}

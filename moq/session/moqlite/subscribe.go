@@ -1,9 +1,11 @@
 package moqlite
 
 import (
+	"cmp"
 	"context"
 	"time"
 
+	"github.com/moqmesh/moqmesh/internal/timing"
 	"github.com/moqmesh/moqmesh/moq"
 	"github.com/moqmesh/moqmesh/moq/session/core"
 	"github.com/moqmesh/moqmesh/moq/session/internal/egress"
@@ -30,7 +32,8 @@ func (s *Session) serveSubscribe(ctx context.Context, q *request) {
 	defer s.peer.GiveSubscription()
 	defer s.pulling(ctx, m.Broadcast)(0)
 	defer s.peer.Pending.Add()() // before the publisher sees the demand, writes and finishes
-	v, err := s.subscribe(ctx, q, m)
+	out := &served{s: s, id: m.ID, broadcast: m.Broadcast, stream: q.Stream, objects: q.objects, tracks: q.tracks}
+	v, err := s.subscribe(ctx, q, m, out)
 	if err != nil {
 		q.reject(err)
 		return
@@ -48,6 +51,11 @@ func (s *Session) serveSubscribe(ctx context.Context, q *request) {
 		defer close(answered)
 		s.readUpdates(q, v)
 	})
+	if q.relay != 0 {
+		serving, stop := context.WithCancel(ctx)
+		defer stop()
+		s.peer.Work.Go(func() { endOnDeparture(serving, v, out, q.relay) })
+	}
 	<-v.Done()
 	// Peers close their half when the last group has arrived. Until then the session should stay
 	// open (see Finish).
@@ -59,6 +67,27 @@ func (s *Session) serveSubscribe(ctx context.Context, q *request) {
 	case <-ctx.Done():
 	}
 	q.Stop(core.StreamCancelled) // ends readUpdates, unless the peer has sent FIN
+}
+
+// departureWait is how long a subscription continues after the publishers that it is for have left. Their last objects
+// have that time to arrive, and a lost route to be replaced.
+const departureWait = time.Second
+
+// endOnDeparture ends a subscription to the publishers at a relay when its track continues without them.
+func endOnDeparture(ctx context.Context, v *egress.Delivery, out *served, relay uint64) {
+	for {
+		if left, _ := v.Track().AwaitDeparture(ctx, relay); !left || timing.Sleep(ctx, departureWait) != nil {
+			return
+		}
+		now, cancel := context.WithTimeout(ctx, 0)
+		left, reason := v.Track().AwaitDeparture(now, relay)
+		cancel()
+		if left {
+			out.departure.Store(new(cmp.Or(reason, error(errFinished))))
+			v.Leave()
+			return
+		}
+	}
 }
 
 // halfCloseTime is how long we wait for the peer to close its half after the end of a subscription.
@@ -82,7 +111,7 @@ func (s *Session) unclaim(id uint64) {
 	delete(s.served, id)
 }
 
-func (s *Session) subscribe(ctx context.Context, q *request, m lite.Subscribe) (*egress.Delivery, error) {
+func (s *Session) subscribe(ctx context.Context, q *request, m lite.Subscribe, v *served) (*egress.Delivery, error) {
 	found, announced, err := s.findRecent(ctx, m.Broadcast)
 	if err != nil {
 		return nil, err
@@ -93,12 +122,12 @@ func (s *Session) subscribe(ctx context.Context, q *request, m lite.Subscribe) (
 	if announced && s.v.HasTrackInfo() {
 		s.lookups.put(m.Broadcast, found, s.peer.Limits.Requests)
 	}
-	v := &served{s: s, id: m.ID, broadcast: m.Broadcast, stream: q.Stream, objects: q.objects}
 	if s.v < lite.V05 {
 		v.answers = lite.SubscribeOK{Preferences: lite.Preferences{Priority: m.Priority}}.Append(nil, s.v)
 	}
-	key := moq.TrackKey{Suffix: found.suffix, Name: m.Track}
+	key := moq.TrackKey{Suffix: found.suffix, Name: s.trackName(m.Track)}
 	options := s.options(m.Preferences)
+	options.Relay = q.relay
 	options.Objects = q.objects && !found.b.IsReplay()
 	return s.peer.Sender.Deliver(found.b, key, options, v, false)
 }
@@ -145,7 +174,9 @@ func (s *Session) readUpdates(q *request, v *egress.Delivery) {
 			q.Reset(core.StreamMalformed)
 			return
 		}
-		v.Update(s.options(m.Preferences))
+		options := s.options(m.Preferences)
+		options.Relay = q.relay
+		v.Update(options)
 	}
 	if s.awaitClose(q) == errTrailing {
 		q.Reset(core.StreamCancelled)

@@ -20,12 +20,16 @@ func (s *Session) serveTrack(ctx context.Context, q *request) {
 	defer s.peer.Pending.Add()()
 	ctx, leave := s.untilClosed(ctx, q)
 	defer leave()
-	t, info, err := s.trackInfo(ctx, m)
+	t, info, err := s.trackInfo(ctx, m, q.relay)
 	if err != nil {
 		q.reject(err)
 		return
 	}
-	answer := lite.TrackInfo{Priority: info.Priority, MaxAge: info.MaxAge, Timescale: info.Timescale}.Append(nil, s.v)
+	var answer []byte
+	if q.tracks {
+		answer = append(answer, answerInfo)
+	}
+	answer = lite.TrackInfo{Priority: info.Priority, MaxAge: info.MaxAge, Timescale: info.Timescale}.Append(answer, s.v)
 	if q.objects {
 		answer = appendTrackProperties(answer, t)
 	}
@@ -41,7 +45,7 @@ const subscribing = time.Second
 
 // trackInfo waits for the publisher's answer. If another publisher replaces one that did not
 // answer, it asks that one.
-func (s *Session) trackInfo(ctx context.Context, m lite.Track) (*moq.Track, moq.TrackInfo, error) {
+func (s *Session) trackInfo(ctx context.Context, m lite.Track, relay uint64) (*moq.Track, moq.TrackInfo, error) {
 	var asked *moq.Broadcast
 	var refused error
 	for {
@@ -58,7 +62,7 @@ func (s *Session) trackInfo(ctx context.Context, m lite.Track) (*moq.Track, moq.
 		if b == asked { // closed but still announced
 			return nil, moq.TrackInfo{}, refused
 		}
-		t, info, err := infoOf(ctx, b, moq.TrackKey{Suffix: found.suffix, Name: m.Name})
+		t, info, err := infoOf(ctx, b, moq.TrackKey{Suffix: found.suffix, Name: s.trackName(m.Name)}, relay)
 		if err == nil && announced {
 			s.lookups.put(m.Broadcast, found, s.peer.Limits.Requests)
 		}
@@ -69,12 +73,12 @@ func (s *Session) trackInfo(ctx context.Context, m lite.Track) (*moq.Track, moq.
 	}
 }
 
-func infoOf(ctx context.Context, b *moq.Broadcast, key moq.TrackKey) (*moq.Track, moq.TrackInfo, error) {
-	t, err := b.Hold(key)
+func infoOf(ctx context.Context, b *moq.Broadcast, key moq.TrackKey, relay uint64) (*moq.Track, moq.TrackInfo, error) {
+	t, drop, err := b.HoldFrom(key, relay)
 	if err != nil {
 		return nil, moq.TrackInfo{}, err
 	}
-	defer t.Drop()
-	info, err := t.Info(ctx)
+	defer drop()
+	info, err := t.InfoFrom(ctx, relay)
 	return t, info, err
 }

@@ -34,6 +34,10 @@ func (u *upstream) Open(w *moq.TrackWriter) { u.s.peer.Pull(w, u.path, u.run, u.
 // breakOff ends a track or group early. cut: the session has ended, so another route can continue
 // it. Otherwise the error is the publisher's.
 func (s *Session) breakOff(w ingress.Breakable, err error) (cut bool) {
+	if refusal, ok := errors.AsType[*peering.Refusal](err); ok {
+		w.Abort(refusal)
+		return false
+	}
 	if cut = s.lost(err); cut {
 		w.Lose(egress.ModelError(err))
 	} else {
@@ -174,11 +178,16 @@ func (u *upstream) describe(ctx context.Context, w *moq.TrackWriter) <-chan stru
 		}
 	})
 	kind := lite.StreamTrack
-	if u.s.carriesObjects() {
+	if u.s.routesTracks() {
+		kind = streamTrackAt
+	} else if u.s.carriesObjects() {
 		kind = streamTrackObjects
 	}
 	stream, err := u.s.request(ctx, kind, core.ClassTrackInfo, func(b []byte) []byte {
-		return lite.Track{Broadcast: u.broadcast(w.Key()), Name: w.Key().Name}.Append(b, u.s.v)
+		if kind == streamTrackAt {
+			b = wire.AppendVarint(b, w.Relay())
+		}
+		return lite.Track{Broadcast: u.broadcast(w.Key()), Name: u.s.wireName(w.Key().Name)}.Append(b, u.s.v)
 	})
 	stop()
 	u.s.peer.Work.Go(func() {
@@ -207,8 +216,17 @@ func (u *upstream) readInfo(ctx context.Context, stream core.Stream, kind lite.B
 		stream.Stop(core.StreamCancelled)
 	})()
 	r := bufio.NewReaderSize(countReads{stream, u.s, core.ClassTrackInfo}, 64)
-	body, err := lite.ReadBody(r, u.s.v, nil)
-	if err == nil && kind == streamTrackObjects {
+	var body []byte
+	var err error
+	if kind == streamTrackAt {
+		if err = readRefusal(r); err == nil {
+			_, err = r.ReadByte() // answerInfo
+		}
+	}
+	if err == nil {
+		body, err = lite.ReadBody(r, u.s.v, nil)
+	}
+	if err == nil && kind != lite.StreamTrack {
 		err = readTrackProperties(r, w)
 	}
 	if answers(err) {
@@ -260,7 +278,7 @@ func (u *upstream) fetch(ctx context.Context, key moq.TrackKey, g *moq.GroupWrit
 		if kind == streamFetchObjects {
 			b = wire.AppendVarint(b, last.V)
 		}
-		m := lite.Fetch{Broadcast: u.broadcast(key), Track: key.Name, Priority: priority, Group: g.Sequence(), FrameStart: frame}
+		m := lite.Fetch{Broadcast: u.broadcast(key), Track: u.s.wireName(key.Name), Priority: priority, Group: g.Sequence(), FrameStart: frame}
 		return m.Append(b, u.s.v)
 	})
 	if err != nil {

@@ -18,6 +18,7 @@ const (
 	paramExtensions  = 0x6d6d00 // ours, with these bits:
 	extensionMetrics = 1
 	extensionObjects = 2
+	extensionTracks  = 4
 )
 
 // Setup says what its sender is and can do, SETUP. Both sides send one on a
@@ -34,6 +35,8 @@ type Setup struct {
 	Metrics bool
 	// Objects says that the sender can carry the objects of MoQ Transport, another such extension.
 	Objects bool
+	// Tracks says that the sender routes them by track, and passes on the errors of their publishers. It needs Objects.
+	Tracks bool
 }
 
 func (m Setup) extensions() (bits uint64) {
@@ -42,6 +45,9 @@ func (m Setup) extensions() (bits uint64) {
 	}
 	if m.Objects {
 		bits |= extensionObjects
+	}
+	if m.Tracks {
+		bits |= extensionTracks
 	}
 	return bits
 }
@@ -150,6 +156,7 @@ func (m *Setup) set(id uint64, value []byte, v Version) error {
 	case paramExtensions:
 		bits := r.Varint()
 		m.Metrics, m.Objects = bits&extensionMetrics != 0, bits&extensionObjects != 0
+		m.Tracks = bits&extensionTracks != 0
 	default:
 		return nil
 	}

@@ -2,6 +2,7 @@ package moqt
 
 import (
 	"fmt"
+	"strconv"
 	"strings"
 	"unicode/utf8"
 
@@ -21,8 +22,9 @@ type Track struct {
 }
 
 // SplitPath returns the namespace of a clean path: its segments, in which "\/"
-// stands for a slash and "\\" for a backslash. The empty path is the empty
-// namespace.
+// stands for a slash and "\\" for a backslash, and "\x80" to "\xff" for bytes
+// that are not UTF-8. A slash at the end of a field is "\x2f". The empty path
+// is the empty namespace.
 func SplitPath(path string) TrackNamespace {
 	if path == "" {
 		return nil
@@ -41,6 +43,10 @@ func splitEscaped(path string) (ns TrackNamespace) {
 		case c == '\\' && i+1 < len(path) && (path[i+1] == '/' || path[i+1] == '\\'):
 			i++
 			field.WriteByte(path[i])
+		case c == '\\' && isEscapedByte(path[i:]):
+			b, _ := strconv.ParseUint(path[i+2:i+4], 16, 8) // isEscapedByte has checked it
+			field.WriteByte(byte(b))
+			i += 3
 		case c == '/':
 			ns = append(ns, field.String())
 			field.Reset()
@@ -51,23 +57,43 @@ func splitEscaped(path string) (ns TrackNamespace) {
 	return append(ns, field.String())
 }
 
-var pathEscaper = strings.NewReplacer(`\`, `\\`, `/`, `\/`)
+// isEscapedByte reports whether s begins with \x2f, or with one of \x80 to \xff.
+func isEscapedByte(s string) bool {
+	const digits = "0123456789abcdef"
+	if strings.HasPrefix(s, `\x2f`) {
+		return true
+	}
+	return len(s) >= 4 && s[1] == 'x' && strings.IndexByte(digits, s[2]) >= 8 && strings.IndexByte(digits, s[3]) >= 0
+}
+
+func writeEscaped(b *strings.Builder, field string) {
+	for field != "" {
+		r, size := utf8.DecodeRuneInString(field)
+		switch {
+		case r == utf8.RuneError && size == 1, field == "/": // a clean path has no slash at the end of a segment
+			fmt.Fprintf(b, `\x%02x`, field[0])
+		case r == '/' || r == '\\':
+			b.WriteByte('\\')
+			b.WriteRune(r)
+		default:
+			b.WriteRune(r)
+		}
+		field = field[size:]
+	}
+}
 
 // Path returns the path that [SplitPath] takes apart into ns. A namespace with
-// an empty field has none, nor has one that is not UTF-8: wire.ErrValue,
-// wire.ErrUTF8.
+// an empty field has none: wire.ErrValue.
 func (ns TrackNamespace) Path() (string, error) {
 	var b strings.Builder
 	for i, field := range ns {
 		switch {
 		case field == "":
 			return "", fmt.Errorf("empty namespace field: %w", wire.ErrValue)
-		case !utf8.ValidString(field):
-			return "", fmt.Errorf("namespace field: %w", wire.ErrUTF8)
 		case i > 0:
 			b.WriteByte('/')
 		}
-		b.WriteString(pathEscaper.Replace(field))
+		writeEscaped(&b, field)
 	}
 	return b.String(), nil
 }

@@ -5,6 +5,7 @@ import (
 	"slices"
 	"strings"
 	"testing"
+	"unicode/utf8"
 
 	"pgregory.net/rapid"
 
@@ -44,7 +45,6 @@ func TestPathRefused(t *testing.T) {
 	}{
 		{TrackNamespace{"a", "", "b"}, wire.ErrValue},
 		{TrackNamespace{""}, wire.ErrValue},
-		{TrackNamespace{"a\xff"}, wire.ErrUTF8},
 	} {
 		if path, err := tt.ns.Path(); !errors.Is(err, tt.want) {
 			t.Errorf("%q.Path() = %q, %v, want %v", tt.ns, path, err, tt.want)
@@ -97,4 +97,20 @@ func TestNamespaceBounds(t *testing.T) {
 			t.Errorf("%s: %q reads as %q", tt.name, tt.in, got.Track)
 		}
 	}
+}
+
+// FuzzBinaryNamespace: fields of any bytes have a path that is text, and that leads back to them.
+func FuzzBinaryNamespace(f *testing.F) {
+	f.Add("a\xff", `\xff`)
+	f.Add("\xc3", "é\ufffd\\")
+	f.Fuzz(func(t *testing.T, first, second string) {
+		ns := TrackNamespace{first, second}
+		path, err := ns.Path()
+		if first == "" || second == "" {
+			return
+		}
+		if got := SplitPath(path); err != nil || !utf8.ValidString(path) || !slices.Equal(got, ns) {
+			t.Errorf("%q has the path %q (%v), which is split into %q", ns, path, err, got)
+		}
+	})
 }

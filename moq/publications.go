@@ -1,0 +1,127 @@
+package moq
+
+import (
+	"cmp"
+	"maps"
+	"slices"
+	"time"
+
+	"github.com/moqmesh/moqmesh/internal/route"
+)
+
+// A shared namespace is one broadcast with several publishers, see [route.Publication]. This file tells the broadcast who
+// they are, and publishers.go feeds its tracks from them.
+
+// publication is a [route.Publication] to which there is a route. Guarded by Origin.mu.
+type publication struct {
+	route.Publication
+	source Source
+}
+
+// SharedID returns the first hop for the route of a session that joins a namespace: that of the publishers who are there,
+// or else one made of a random number.
+func (o *Origin) SharedID(path string, random uint64) uint64 {
+	o.mu.Lock()
+	defer o.mu.Unlock()
+	if n := o.names[path]; n != nil && route.IsShared(n.from) {
+		if _, here := n.supply(n.serving); here {
+			return n.from
+		}
+	}
+	return route.SharedID(random)
+}
+
+// AnnouncePublication is Announce for a publication, whose source is that of its namespace. Withdraw takes its path.
+func (n *Neighbour) AnnouncePublication(now time.Time, p route.Publication, s Source, r route.Route) {
+	if n.admits == nil || n.announces(p.Namespace) {
+		n.learn(now, p.Path(), supply{source: s}, r)
+	}
+}
+
+// settlePublicationLocked is settleLocked for a publication. n can be nil.
+func (o *Origin) settlePublicationLocked(path string, p route.Publication, n *name) {
+	var serving supply
+	if n != nil {
+		if best, ok := o.table.Serving(path); ok {
+			if s, here := n.supply(best.Peer); here {
+				serving = s
+			}
+		}
+		n.published = serving.source != nil
+		o.forgetLocked(path, n)
+	}
+	all := o.publications[p.Namespace]
+	switch {
+	case all[path].source == serving.source:
+		return
+	case serving.source == nil:
+		if delete(all, path); len(all) == 0 {
+			delete(o.publications, p.Namespace)
+		}
+	default:
+		if all == nil {
+			all = make(map[string]publication)
+			o.publications[p.Namespace] = all
+		}
+		all[path] = publication{p, serving.source}
+	}
+	o.shareLocked(p.Namespace, len(o.moves))
+}
+
+// continuesLocked reports whether a route from a publisher leads to the broadcast of n. Sessions that begin to share a
+// namespace at the same time can have different ids.
+func (o *Origin) continuesLocked(path string, n *name, publisher uint64) bool {
+	return n.from == publisher || route.IsShared(n.from) && route.IsShared(publisher) && len(o.publications[path]) > 0
+}
+
+// shareLocked tells the broadcast at a path who its publishers are, if it is shared. That happens before the pending move
+// at an index, so that a newcomer who becomes the serving route does not take tracks away from the others.
+func (o *Origin) shareLocked(path string, before int) {
+	n := o.names[path]
+	if n == nil || n.b == nil || !n.b.moves || !route.IsShared(n.from) {
+		return
+	}
+	best, _ := o.table.Serving(path)
+	nearest := publisher{relay: cmp.Or(best.FirstRelay(), o.id), local: best.FirstRelay() == 0}
+	if s, here := n.supply(best.Peer); here {
+		nearest.source = s.source
+	}
+	b, list := n.b, o.publishersLocked(path, nearest)
+	n.several = len(list) > 1
+	b.nearest.Store(nearest.relay)
+	o.moves = slices.Insert(o.moves, before, func() { b.share(list) })
+}
+
+// publishersLocked groups the publications of a namespace by session if they are here, and otherwise by relay. nearest is
+// where the serving route leads. It is used for that relay, since only the serving route is monitored.
+func (o *Origin) publishersLocked(path string, nearest publisher) (list []publisher) {
+	all := o.publications[path]
+	for _, name := range slices.Sorted(maps.Keys(all)) { // all relays follow the routes of the same name
+		p := all[name]
+		next := publisher{source: p.source, relay: p.Relay, local: p.Relay == o.id}
+		if next.same(nearest) && nearest.source != nil {
+			next.source = nearest.source
+		}
+		i := slices.IndexFunc(list, next.same)
+		if i < 0 {
+			next.tracks = make(map[string]uint64)
+			i, list = len(list), append(list, next)
+		}
+		if p.OneTrack {
+			list[i].tracks[p.Track] = max(list[i].tracks[p.Track], p.Serial)
+		} else {
+			list[i].namespace = Limit{Set: true, V: max(list[i].namespace.V, p.Serial)}
+		}
+	}
+	if nearest.source != nil && !slices.ContainsFunc(list, nearest.same) {
+		// Its publications are about to come, or do not cross a link on the way.
+		nearest.namespace.Set = !nearest.local
+		list = append(list, nearest)
+	}
+	return list
+}
+
+// sharedWith reports whether the broadcast of n can serve a reader although its serving route leads back to that reader.
+func (n *name) sharedWith(r Reader) bool {
+	return route.IsShared(n.from) && !r.Upstream && (r.Itself || r.Publications && n.several)
+}

@@ -1,0 +1,397 @@
+package moq
+
+import (
+	"cmp"
+	"context"
+	"errors"
+	"maps"
+	"slices"
+)
+
+// While a broadcast has several publishers, each of its tracks has a feed from every one that may have it, and ends with
+// the last of those. The feeds write the same groups, and each skips what another has written.
+//
+// A relay that pulls such a track names the relay whose publishers it wants. That request opens only the feed towards
+// those, and ends when that feed does. So two relays that pull from each other neither wait for each other nor keep each
+// other's track alive.
+
+// publisher is a session at this relay, or all those at another one.
+type publisher struct {
+	source Source
+	relay  uint64 // hop id
+	local  bool
+
+	// When it has last published the whole namespace, and each single track; see route.Publication.Serial.
+	namespace Limit
+	tracks    map[string]uint64
+}
+
+func (p publisher) same(o publisher) bool {
+	return p.relay == o.relay && (!p.local || p.source == o.source)
+}
+
+// offers reports whether p may have a track, and since when.
+func (p publisher) offers(key TrackKey) (since uint64, ok bool) {
+	if since, ok = p.tracks[key.Name]; ok && key.Suffix == "" {
+		return max(since, p.namespace.V), true
+	}
+	return p.namespace.V, p.namespace.Set
+}
+
+// feeder identifies a publisher and the route to it.
+type feeder struct {
+	source Source
+	relay  uint64
+}
+
+// departure is how a feed has ended.
+type departure struct {
+	err      error  // errFinished if it has delivered all that its publisher had
+	since    uint64 // it is tried again if its publisher offers the track after this
+	answered bool   // its publisher had the track
+	lost     bool   // its session has ended
+	replaced bool   // a newer publisher has taken over the track
+}
+
+var errFinished = errors.New("finished")
+
+// weight ranks departures as the reason for the end of a track.
+func (d departure) weight() int {
+	switch {
+	case d.err == nil:
+		return 0
+	case d.answered:
+		return 3
+	case errors.Is(d.err, ErrNotFound) || errors.Is(d.err, ErrUnroutable):
+		return 1
+	}
+	return 2
+}
+
+// share sets the publishers of the broadcast.
+func (b *Broadcast) share(list []publisher) {
+	b.mu.Lock()
+	before := b.publishers
+	b.publishers = list
+	var opened []*TrackWriter
+	for _, t := range b.tracks {
+		t.mu.Lock()
+		opened = append(opened, t.gatherLocked(before)...)
+		t.mu.Unlock()
+	}
+	for _, p := range list {
+		known := findPublisher(before, p)
+		for name, since := range p.tracks {
+			if !p.local && known.tracks[name] != since { // local ones are reported when they are described
+				b.listing.report(TrackKey{Name: name})
+			}
+		}
+	}
+	b.mu.Unlock()
+	openAll(opened)
+}
+
+// findPublisher returns the entry of a list for the same publisher as p, or the zero value.
+func findPublisher(list []publisher, p publisher) publisher {
+	if i := slices.IndexFunc(list, p.same); i >= 0 {
+		return list[i]
+	}
+	return publisher{}
+}
+
+func openAll(writers []*TrackWriter) {
+	for _, w := range writers {
+		w.feed.source.Open(w)
+	}
+}
+
+// gatherLocked adds the feeds that are missing, and ends the track if there can be none. Publishers that did not offer the
+// track in the list before are newcomers. It needs Broadcast.mu too.
+func (t *Track) gatherLocked(before []publisher) (opened []*TrackWriter) {
+	s, list := &t.feeds, t.b.publishers
+	if t.err != nil || t.complete || t.fromOtherLocked() || !s.shared && len(list) < 2 {
+		return nil
+	}
+	s.share()
+	for _, p := range list {
+		since, offered := p.offers(t.key)
+		id := feeder{p.source, p.relay}
+		present, rerouted := s.follow(p, since)
+		gone, tried := s.departed[id]
+		if present || !offered || tried && since <= gone.since || !t.wantsLocked(p.relay) {
+			continue
+		}
+		delete(s.departed, id)
+		w := s.open(p.source, feedParallel)
+		f := w.feed
+		f.relay, f.local, f.offered = p.relay, p.local, since
+		earlier, known := findPublisher(before, p).offers(t.key)
+		newcomer := !rerouted && (!known || earlier < since)
+		if newcomer && (len(t.groups) > 0 || t.wanted.Start.Kind != StartAt) {
+			f.resume = &Start{Kind: StartFresh} // its groups may have other numbers
+		}
+		opened = append(opened, w)
+	}
+	s.elect()
+	s.prune()
+	if len(s.departed) > 2*len(list) { // the recent ones are kept as reasons for other relays
+		maps.DeleteFunc(s.departed, func(id feeder, _ departure) bool { return !t.b.hasFeederLocked(id, t.key) })
+	}
+	t.concludeLocked()
+	return opened
+}
+
+// hasFeederLocked reports whether a publisher still offers a track over the same route.
+func (b *Broadcast) hasFeederLocked(id feeder, key TrackKey) bool {
+	return slices.ContainsFunc(b.publishers, func(p publisher) bool {
+		_, offered := p.offers(key)
+		return offered && id == feeder{p.source, p.relay}
+	})
+}
+
+// share prepares the feeds for several publishers.
+func (s *feedSet) share() {
+	if s.shared {
+		return
+	}
+	s.shared, s.stranded, s.departed = true, false, make(map[feeder]departure)
+	s.end(feedDraining, feedSecond)
+	if f := s.in[feedJoining]; f != nil {
+		s.put(f, feedParallel)
+	}
+}
+
+// follow looks at the feeds from p. present: one is on its current route. rerouted: one is on another.
+func (s *feedSet) follow(p publisher, since uint64) (present, rerouted bool) {
+	var current *feed
+	for _, f := range s.all() {
+		if f.source == p.source && (p.local || f.relay == 0) { // it was opened before the publishers were known
+			f.relay, f.local = p.relay, p.local
+		}
+		if f.relay != p.relay || p.local && f.source != p.source {
+			continue
+		}
+		f.rerouted = f.source != p.source
+		rerouted = rerouted || f.rerouted
+		if !f.rerouted {
+			current = f
+			f.offered = cmp.Or(f.offered, since)
+		}
+	}
+	if current != nil && current.caughtUp {
+		s.endRerouted(current)
+	}
+	return current != nil, rerouted
+}
+
+// endRerouted ends the feeds that f replaces, because they come from the same relay over an earlier route.
+func (s *feedSet) endRerouted(f *feed) {
+	for _, old := range s.all() {
+		if old.rerouted && !f.rerouted && old.relay == f.relay {
+			s.remove(old)
+		}
+	}
+}
+
+// wantsLocked reports whether anybody wants the track from the publishers at a relay.
+func (t *Track) wantsLocked(relay uint64) bool {
+	fromAnyone := t.holders + t.feeding
+	for id, n := range t.heldFrom {
+		if id == relay {
+			return true
+		}
+		fromAnyone -= n
+	}
+	for o, n := range t.options {
+		if o.Relay == 0 || o.Relay == relay {
+			return true
+		}
+		fromAnyone -= n
+	}
+	return fromAnyone > 0
+}
+
+// prune ends the feeds from other relays that no reader wants. The last feed stays, since its source releases the track.
+func (s *feedSet) prune() {
+	if !s.shared || s.t.holders == 0 {
+		return
+	}
+	for _, f := range s.all() {
+		if !f.local && len(s.parallel) > 0 && !s.t.wantsLocked(f.relay) {
+			s.remove(f)
+		}
+	}
+}
+
+// depart ends the feed of a track with several publishers, and the track if that was the last. It returns false for other
+// tracks.
+func (w *TrackWriter) depart(err error, lost bool) bool {
+	t, f, s := w.t, w.feed, &w.t.feeds
+	t.b.mu.Lock()
+	defer t.b.mu.Unlock()
+	t.mu.Lock()
+	defer t.mu.Unlock()
+	if !s.shared || t.complete {
+		return false
+	}
+	if f.state == feedEnded {
+		return true
+	}
+	gone := departure{err: err, since: f.offered, answered: f.answered, lost: lost}
+	s.departed[feeder{f.source, f.relay}] = gone
+	if gone.weight() >= s.outcome.weight() {
+		s.outcome = gone
+	}
+	var written []*Group
+	for _, g := range t.groups {
+		if g.set != nil && !lost && slices.Contains(g.writers, f) {
+			g.set.released = true
+			written = append(written, g)
+		}
+	}
+	s.remove(f)
+	for _, g := range written {
+		t.changedLocked(g, nil, false)
+	}
+	t.changed.Open()
+	t.concludeLocked()
+	return true
+}
+
+// concludeLocked ends a track with several publishers if it has no feed, unless another route may replace one that was
+// lost. It needs Broadcast.mu too.
+func (t *Track) concludeLocked() {
+	s := &t.feeds
+	if !s.empty() {
+		return
+	}
+	for id, gone := range s.departed {
+		if gone.lost && t.holders > 0 && t.b.hasFeederLocked(id, t.key) {
+			return
+		}
+	}
+	if s.outcome.err == errFinished {
+		t.finishLocked(nil)
+	}
+	t.orphan = true
+	t.closeLocked(cmp.Or(s.outcome.err, ErrNotFound))
+	if t.b.tracks[t.key] == t {
+		delete(t.b.tracks, t.key)
+	}
+}
+
+// askAgainLocked forgets that the publishers at a relay did not have the track, when another relay asks for them.
+func (t *Track) askAgainLocked(relay uint64) {
+	for id, gone := range t.feeds.departed {
+		if id.relay == relay && !gone.answered && !gone.lost && !gone.replaced {
+			delete(t.feeds.departed, id)
+		}
+	}
+}
+
+// Relay returns the hop id of the relay whose publishers the writer's source is asked for. It is 0 unless the namespace is
+// shared.
+func (w *TrackWriter) Relay() uint64 {
+	w.t.mu.Lock()
+	defer w.t.mu.Unlock()
+	if w.t.fromOtherLocked() {
+		return 0
+	}
+	return w.feed.relay
+}
+
+// HoldFrom is Hold for one who wants the track only from the publishers at a relay, see [SubscribeOptions.Relay]. The
+// caller calls drop in place of Drop.
+func (b *Broadcast) HoldFrom(key TrackKey, relay uint64) (t *Track, drop func(), err error) {
+	count := func(t *Track, n int) {
+		if relay == 0 {
+			return
+		}
+		if t.heldFrom == nil {
+			t.heldFrom = make(map[uint64]int)
+		}
+		if t.heldFrom[relay] += n; t.heldFrom[relay] == 0 {
+			delete(t.heldFrom, relay)
+		}
+	}
+	t, err = b.hold(key, func(t *Track) {
+		count(t, 1)
+		t.askAgainLocked(relay)
+	})
+	if err != nil {
+		return nil, nil, err
+	}
+	return t, func() {
+		t.mu.Lock()
+		defer t.mu.Unlock()
+		count(t, -1)
+		t.holders--
+		t.updateDemandLocked()
+	}, nil
+}
+
+// InfoFrom is Info for a track from HoldFrom. It fails if the publishers at that relay do not have the track.
+func (t *Track) InfoFrom(ctx context.Context, relay uint64) (TrackInfo, error) {
+	info, err := t.Info(ctx)
+	if err != nil || relay == 0 {
+		return info, err
+	}
+	var refused error
+	err = t.wait(ctx, func() bool {
+		if t.leftLocked(relay) {
+			refused = t.reasonLocked(relay)
+			return true
+		}
+		answered := func(f *feed) bool { return f.relay == relay && f.answered }
+		return !t.feeds.shared || t.complete || t.err != nil || slices.ContainsFunc(t.feeds.all(), answered)
+	})
+	return info, cmp.Or(err, refused)
+}
+
+// AwaitDeparture waits until the track continues without the publishers at a relay. reason is nil if they have finished
+// it. ok is false if ctx ends first.
+func (t *Track) AwaitDeparture(ctx context.Context, relay uint64) (ok bool, reason error) {
+	err := t.wait(ctx, func() bool {
+		if ok = t.leftLocked(relay); ok {
+			reason = t.reasonLocked(relay)
+		}
+		return ok
+	})
+	return err == nil, reason
+}
+
+// leftLocked reports whether the track continues without a feed from a relay.
+func (t *Track) leftLocked(relay uint64) bool {
+	from := func(f *feed) bool { return f.relay == relay }
+	return t.feeds.shared && t.err == nil && !t.complete && !slices.ContainsFunc(t.feeds.all(), from)
+}
+
+// reasonLocked returns why there is no feed from a relay; nil if its publishers have finished the track.
+func (t *Track) reasonLocked(relay uint64) error {
+	var last departure
+	for id, gone := range t.feeds.departed {
+		if id.relay == relay && gone.weight() > last.weight() {
+			last = gone
+		}
+	}
+	if last.err == errFinished {
+		return nil
+	}
+	return cmp.Or(last.err, ErrNotFound)
+}
+
+// sharedSupplyLocked returns the source to fetch groups of a track with several publishers from, or nil. A relay prefers
+// its own publishers and then the lowest hop id, so that a fetch never comes back to it.
+func (t *Track) sharedSupplyLocked() Source {
+	feeds := slices.DeleteFunc(t.feeds.all(), func(f *feed) bool { return !f.answered })
+	if len(feeds) == 0 {
+		return nil
+	}
+	rank := func(f *feed) uint64 {
+		if f.local {
+			return 0
+		}
+		return f.relay
+	}
+	return slices.MinFunc(feeds, func(a, b *feed) int { return cmp.Compare(rank(a), rank(b)) }).source
+}

@@ -1,0 +1,161 @@
+package moq
+
+import (
+	"bytes"
+	"math"
+	"slices"
+)
+
+// Publishers of one track have to agree on its objects. One that does not was restarted and counts from the beginning, or
+// is another encoder. Its track cannot continue the old one, so the readers of that are ended, and subscribe again.
+
+// maxGroupsBehind is how many groups one publisher of a track can be behind another when they are first compared.
+const maxGroupsBehind = 2
+
+// judge looks at the number of a group that a feed brings. It returns false if the group is not wanted.
+func (s *feedSet) judge(f *feed, sequence uint64) bool {
+	if f.answered && !f.reach.Set { // otherwise its source tells where it is, or has told
+		s.place(f, sequence)
+	}
+	f.top = Limit{Set: true, V: max(f.top.V, sequence)}
+	late := len(s.parallel) > 0 && sequence < s.t.start.gone && s.t.findLocked(sequence) == nil
+	return !late && (!s.shared || f.live())
+}
+
+// place records the newest group of a feed's publisher when that is first known. If a newer publisher is far behind an
+// older one, it counts from the beginning, and replaces that.
+func (s *feedSet) place(f *feed, newest uint64) {
+	first := !f.reach.Set
+	f.reach = Limit{Set: true, V: newest}
+	if !first || !s.shared || !f.live() || f.offered == 0 {
+		return
+	}
+	t := s.t
+	for _, other := range s.all() {
+		at := max(other.reach.V, other.top.V)
+		switch {
+		case other == f || other.offered == 0 || !other.reach.Set || !f.local && other.relay == f.relay:
+		case other.offered > f.offered && at+maxGroupsBehind < newest:
+			if f.top.Set {
+				t.restartLocked(other)
+			} else {
+				s.dismiss(f)
+			}
+			return
+		case other.offered < f.offered && (len(t.groups) == 0 || newest < t.groups[0].Sequence) &&
+			(newest+maxGroupsBehind < at || newest < t.start.gone):
+			t.restartLocked(f)
+			return
+		}
+	}
+}
+
+// restartLocked empties the track for the objects of f, and ends its readers and its other feeds.
+func (t *Track) restartLocked(f *feed) {
+	for _, batch := range slices.Concat(t.viewers.batches, t.relays.batches) {
+		for _, s := range batch.subs {
+			s.mu.Lock()
+			s.err, s.floor, s.datagramsSeen = ErrUnroutable, math.MaxUint64, math.MaxUint64
+			s.mu.Unlock()
+		}
+	}
+	for _, old := range t.feeds.all() {
+		if old != f {
+			t.feeds.dismiss(old)
+		}
+	}
+	t.dropGroupsLocked(ErrUnroutable)
+	clear(t.datagrams.ring)
+	t.start, t.reported, t.reached = origins{}, largestObject{}, 0
+	t.ended, t.endMarked, t.unread = false, false, true
+	if f.info != nil {
+		t.info, t.properties = f.info, f.properties
+	}
+	f.tookOver, f.resume = f.local, nil
+	f.signal()
+	t.notifyLocked()
+}
+
+// dismiss ends a feed whose objects are not those of the track.
+func (s *feedSet) dismiss(f *feed) {
+	s.departed[feeder{f.source, f.relay}] = departure{err: ErrUnroutable, since: f.offered, replaced: true}
+	s.remove(f)
+}
+
+// settleConflictLocked decides between a feed of this relay and a track that it disagrees with. The newer publisher wins.
+func (t *Track) settleConflictLocked(f *feed) (won bool) {
+	newer := func(other *feed) bool { return other.answered && other.offered > f.offered }
+	if slices.ContainsFunc(t.feeds.all(), newer) {
+		t.feeds.dismiss(f)
+		return false
+	}
+	t.restartLocked(f)
+	return true
+}
+
+// TookOver reports whether the writer's publisher has replaced the track of another one, with which it disagreed.
+func (w *TrackWriter) TookOver() bool {
+	w.t.mu.Lock()
+	defer w.t.mu.Unlock()
+	return w.feed.tookOver
+}
+
+// heldObject is the first object of a feed, while it is compared with the copy that the track has.
+type heldObject struct {
+	Object
+	timestamp uint64
+	payload   []byte
+}
+
+// holdLocked reports whether it has begun to collect an object for comparison.
+func (w *GroupWriter) holdLocked(timestamp, size uint64, o Object) bool {
+	f := w.feed
+	if f == nil || f.compared {
+		return false
+	}
+	f.compared = true
+	if !f.local || !f.live() || !w.g.track.feeds.besides(f) || size == 0 || size > MaxFrame {
+		return false
+	}
+	if ref, found := w.g.set.find(o.ID); !found || !ref.whole() {
+		return false
+	}
+	w.held, w.left = &heldObject{Object: o, timestamp: timestamp}, size
+	return true
+}
+
+// compareLocked is writeLocked for a held object. Once that is whole, it is compared and then written as usual.
+func (w *GroupWriter) compareLocked(p []byte) error {
+	held, t := w.held, w.g.track
+	held.payload = append(held.payload, p...)
+	if w.left > 0 {
+		return nil
+	}
+	w.held = nil
+	if ref, found := w.g.set.find(held.ID); found && ref.whole() && w.feed.live() && !ref.equals(held.payload) {
+		if !t.settleConflictLocked(w.feed) {
+			return ErrMalformed
+		}
+		g, err := (&TrackWriter{t, w.feed}).objectGroupLocked(w.g.Sequence, w.g.set.clock)
+		if err != nil {
+			return err
+		}
+		w.g = g
+	}
+	if err := w.beginObjectLocked(held.timestamp, uint64(len(held.payload)), held.Object); err != nil {
+		return err
+	}
+	return w.writeLocked(held.payload)
+}
+
+// equals reports whether a whole object has a payload.
+func (r objectRef) equals(payload []byte) bool {
+	for piece := range r.payload {
+		rest, same := bytes.CutPrefix(payload, piece)
+		if !same {
+			return false
+		}
+		payload = rest
+	}
+	return len(payload) == 0
+}

@@ -1,0 +1,59 @@
+package ietf
+
+import (
+	"sync/atomic"
+	"time"
+
+	"github.com/moqmesh/moqmesh/internal/route"
+	"github.com/moqmesh/moqmesh/moq/session/core"
+)
+
+// shares reports whether the peer's namespaces are open to other publishers, as the drafts have it. To a peer that knows
+// hop ids or prices, or speaks moq-lite too, a namespace is a broadcast with one publisher.
+func (s *Session) shares() bool {
+	plain := !s.peerSetup.Hop().OK && !s.peerSetup.RelayCost.OK && !s.quirks().contiguous
+	return plain && s.peer.Config.Server && !s.peer.Access.Peer
+}
+
+// sharedRoute returns the route of a namespace that the peer shares.
+func sharedRoute(id uint64) route.Route { return route.Route{Hops: []uint64{id, 0}} }
+
+// lastSerial is that of the newest publication in this process.
+var lastSerial atomic.Uint64
+
+func nextSerial() uint64 {
+	for {
+		last := lastSerial.Load()
+		if next := max(last+1, uint64(time.Now().UnixMicro())); lastSerial.CompareAndSwap(last, next) {
+			return next
+		}
+	}
+}
+
+// announcePublication tells all relays that the peer publishes a namespace that we have learnt, or one track of it, until
+// withdraw is called. The caller sets OneTrack and Track.
+func (s *Session) announcePublication(path string, p route.Publication) (withdraw func()) {
+	p.Namespace, p.Relay, p.Serial = s.peer.Path(path), s.peer.Access.Origin.ID(), nextSerial()
+	if !s.shares() || p.OneTrack && s.pace.Await(s.peer.Conn.Context()) != nil {
+		return func() {}
+	}
+	k := &s.learnt
+	k.mu.Lock()
+	defer k.mu.Unlock()
+	k.n.AnnouncePublication(time.Now(), p, k.names[path].source, route.Route{})
+	return func() { k.n.Withdraw(time.Now(), p.Path()) }
+}
+
+// takeOver gives a shared namespace a new id, because the peer has replaced a track of another publisher. Those who watch
+// announcements then see another broadcast.
+func (s *Session) takeOver(path string) {
+	k := &s.learnt
+	k.mu.Lock()
+	defer k.mu.Unlock()
+	name := k.names[path]
+	if name == nil || name.tookOver || !s.shares() {
+		return
+	}
+	name.sharedID, name.tookOver = route.SharedID(core.RandomID()), true
+	k.n.Announce(time.Now(), s.peer.Path(path), name.source, sharedRoute(name.sharedID))
+}

@@ -1,0 +1,117 @@
+package moqlite
+
+import (
+	"bufio"
+	"bytes"
+	"cmp"
+	"encoding/base64"
+	"errors"
+	"fmt"
+	"strings"
+	"unicode/utf8"
+
+	"github.com/moqmesh/moqmesh/moq"
+	"github.com/moqmesh/moqmesh/moq/session/core"
+	"github.com/moqmesh/moqmesh/moq/session/internal/egress"
+	"github.com/moqmesh/moqmesh/moq/session/internal/peering"
+	"github.com/moqmesh/moqmesh/moq/wire"
+	"github.com/moqmesh/moqmesh/moq/wire/lite"
+	"github.com/moqmesh/moqmesh/moq/wire/moqt"
+)
+
+// The extension that routes the tracks of MoQ Transport between our relays; docs/reference/objects.md has its format. It is
+// used if the SETUP of both sides has Objects and Tracks.
+const (
+	// These begin with the hop id of the relay whose publishers are wanted, and go on like the streams that they extend.
+	streamSubscribeAt lite.BidiStream = 0x2d72
+	streamTrackAt     lite.BidiStream = 0x2d73
+
+	// answerInfo precedes TRACK_INFO on streamTrackAt.
+	answerInfo = 0
+	// answerRefusal precedes a publisher's refusal, the last answer on both streams.
+	answerRefusal = 0x2e
+)
+
+// trackRequests has the request that each stream type extends.
+var trackRequests = map[lite.BidiStream]lite.BidiStream{
+	streamSubscribeAt: streamSubscribeObjects, streamTrackAt: streamTrackObjects,
+}
+
+// routesTracks reports whether both sides have the extension.
+func (s *Session) routesTracks() bool {
+	return s.carriesObjects() && s.peer.Config.Setup.Tracks && s.peerSetup.Tracks
+}
+
+// refusalDialect encodes refusals. Draft 18 has a number for every status.
+var refusalDialect = moqt.Dialect{Version: moqt.Draft18}
+
+// appendRefusal appends answerRefusal, and then with their length the stream code that it replaces and the message.
+func appendRefusal(b []byte, r *peering.Refusal) []byte {
+	b = append(b, answerRefusal)
+	start := len(b)
+	b = wire.AppendVarint(b, uint64(egress.StreamCode(r)))
+	return wire.QUIC.PrefixLength(r.Message.Append(b, refusalDialect), start)
+}
+
+// readRefusal returns the refusal that is next, or why it is invalid. It returns nil if something else is next, and leaves
+// errors of the stream to the next read.
+func readRefusal(r *bufio.Reader) error {
+	if next, err := r.Peek(1); err != nil || next[0] != answerRefusal {
+		return nil
+	}
+	_, _ = r.Discard(1) // it is in the buffer
+	body, err := wire.ReadMessage(r, wire.QUIC, maxFields+moqt.MaxReason, nil)
+	if err != nil {
+		return fmt.Errorf("read refusal: %w", err)
+	}
+	fields := wire.NewReader(wire.QUIC, body)
+	reset := &core.StreamError{Code: core.StreamCode(fields.Varint()), Coded: true, Remote: true}
+	kind, body, err := moqt.ReadMessage(bytes.NewReader(fields.Rest()), refusalDialect.Version, nil)
+	var m moqt.Message
+	if err = cmp.Or(fields.Close(), err); err == nil {
+		m, err = moqt.Decode(kind, body, refusalDialect)
+	}
+	switch m.(type) {
+	case moqt.RequestError, moqt.PublishDone:
+		return peering.NewRefusal(m, errors.Join(egress.ModelError(reset), reset))
+	}
+	return errors.Join(moq.ErrMalformed, err)
+}
+
+// errFinished ends a subscription to the publishers at one relay, who have finished a track that others continue.
+var errFinished = peering.NewRefusal(moqt.PublishDone{Status: moqt.DoneTrackEnded}, moq.ErrCancelled)
+
+// finished reports whether err is errFinished of the peer.
+func finished(err error) bool {
+	r, ok := errors.AsType[*peering.Refusal](err)
+	return ok && r.Message == errFinished.Message
+}
+
+// escapedName precedes the base64 of a track name that is not UTF-8, which moq-lite cannot carry. Relays that do not know
+// this pass the name on as it is.
+const escapedName = "\x00base64:"
+
+func needsEscape(name string) bool {
+	return !utf8.ValidString(name) || strings.HasPrefix(name, escapedName)
+}
+
+// wireName returns a track's name for a request.
+func (s *Session) wireName(name string) string {
+	if !s.peer.Config.Setup.Tracks || !needsEscape(name) {
+		return name
+	}
+	return escapedName + base64.RawURLEncoding.EncodeToString([]byte(name))
+}
+
+// trackName is the inverse of wireName.
+func (s *Session) trackName(said string) string {
+	encoded, escaped := strings.CutPrefix(said, escapedName)
+	if !escaped || !s.peer.Config.Setup.Tracks {
+		return said
+	}
+	name, err := base64.RawURLEncoding.DecodeString(encoded)
+	if err != nil || !needsEscape(string(name)) {
+		return said
+	}
+	return string(name)
+}
