@@ -53,6 +53,8 @@ func (c call) group() string {
 	panic("the call " + c.name + " has no tag")
 }
 
+const schemaPrefix = "#/components/schemas/"
+
 // schemaNames are for the types whose own names would collide, in the document or in generated code.
 var schemaNames = map[reflect.Type]string{
 	reflect.TypeFor[apitypes.NewWebhook](): "MadeWebhookBody", // NewWebhook is the constructor of Webhook in Go
@@ -76,7 +78,7 @@ func newDocument() *huma.OpenAPI {
 	} {
 		schemes[string(who)] = &huma.SecurityScheme{Type: "http", Scheme: "bearer", Description: description}
 	}
-	schemas := huma.NewMapRegistry("#/components/schemas/", schemaName)
+	schemas := huma.NewMapRegistry(schemaPrefix, schemaName)
 	doc := &huma.OpenAPI{
 		Info: &huma.Info{
 			Title: "moqmesh control API", Version: build.Read().Version,
@@ -140,11 +142,25 @@ func keyParameter(c call) *huma.Param {
 	}
 }
 
+// nullableObjects returns the fields that hold an object or null, by schema. huma describes them as objects only.
+func nullableObjects(schemas huma.Registry) map[string][]string {
+	all := make(map[string][]string)
+	for name, schema := range schemas.Map() {
+		for _, f := range reflect.VisibleFields(schemas.TypeFromRef(schemaPrefix + name)) {
+			field := f.Tag.Get("json") // with omitempty it is never null, and matches no property
+			if p := schema.Properties[field]; p != nil && p.Ref != "" && f.Type.Kind() == reflect.Pointer {
+				all[name] = append(all[name], field)
+			}
+		}
+	}
+	return all
+}
+
 // publishedDocument returns what /v1/openapi.json serves.
 func publishedDocument(doc *huma.OpenAPI) []byte {
 	encoded, err := json.Marshal(doc)
 	if err == nil {
-		encoded, err = apidoc.Publish(encoded)
+		encoded, err = apidoc.Publish(encoded, nullableObjects(doc.Components.Schemas))
 	}
 	if err != nil { // these are our own types
 		panic(err)

@@ -100,6 +100,16 @@ func TestRequestsStayStrict(t *testing.T) {
 	i.call("PATCH", "/v1/prices/hub", testOperator, `{"viewers":1,"viewrs":1}`).wantCode(400, codeInvalid)
 }
 
+// TestIntegersHaveASize: without one, generators choose 32 bits, which do not hold a limit of 5 TB.
+func TestIntegersHaveASize(t *testing.T) {
+	doc := start(t, settings(t)).document()
+	visit(doc, "", doc["paths"], make(map[string]bool), func(at string, v object) {
+		if slices.Contains(types(v), "integer") && v["format"] == nil {
+			t.Errorf("%s has no format", at)
+		}
+	})
+}
+
 // TestSchemaNamesDoNotCollide: generators derive further names from each, and write files whose names ignore case.
 func TestSchemaNamesDoNotCollide(t *testing.T) {
 	taken := map[string]string{"configuration": "the client", "apiclient": "the client", "client": "the client"}

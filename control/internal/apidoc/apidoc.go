@@ -25,8 +25,9 @@ var bounds = []string{
 	"minLength", "maxLength", "pattern", "minItems", "maxItems", "minProperties", "maxProperties",
 }
 
-// Publish returns the document for clients.
-func Publish(strict []byte) ([]byte, error) {
+// Publish returns the document for clients. nullable has the fields that refer to a schema but can also be null, by the
+// name of the schema that they are in.
+func Publish(strict []byte, nullable map[string][]string) ([]byte, error) {
 	var doc object
 	in := json.NewDecoder(bytes.NewReader(strict))
 	in.UseNumber()
@@ -34,6 +35,12 @@ func Publish(strict []byte) ([]byte, error) {
 		return nil, fmt.Errorf("read the API document: %w", err)
 	}
 	schemas := child(child(doc, "components"), "schemas")
+	for name, fields := range nullable {
+		properties := child(child(schemas, name), "properties")
+		for _, field := range fields {
+			properties[field] = object{"anyOf": []any{properties[field], object{"type": "null"}}}
+		}
+	}
 	var requests, responses []object
 	for _, op := range operations(child(doc, "paths")) {
 		requests = append(requests, contents(child(op, "requestBody"))...)

@@ -44,7 +44,7 @@ func (Limit[B]) Schema(huma.Registry) *huma.Schema {
 	var b B
 	least, most := b.bounds()
 	low, high := float64(least), float64(most)
-	return &huma.Schema{Type: huma.TypeInteger, Nullable: true, Minimum: &low, Maximum: &high}
+	return &huma.Schema{Type: huma.TypeInteger, Format: "int64", Nullable: true, Minimum: &low, Maximum: &high}
 }
 
 // UnmarshalJSON records that the number was sent.
