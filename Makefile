@@ -62,7 +62,7 @@ e2e: programs ## our programs together, in browsers, and against earlier release
 	@$(PROCESS_TEST) -tags e2e $(or $(PKG),$(addprefix ./test/,e2e fleet up noisy access control compat release kubernetes matrix long/...)) $(REPORT)
 
 interop: programs ## with other people's programs, which interop/install installs
-	@$(PROCESS_TEST) -tags interop $(or $(PKG),./interop ./interop/shaka) $(REPORT)
+	@$(PROCESS_TEST) -tags interop $(or $(PKG),./interop ./interop/openapi ./interop/shaka) $(REPORT)
 
 timing: programs ## assertions on real time; leave the machine alone meanwhile
 	@$(TEST) -p 1 -timeout 20m -tags timing $(or $(PKG),./test/timing/...) $(REPORT)
