@@ -64,8 +64,9 @@ type name struct {
 	second   supply     // that feeds b as well; zero = none
 	switched *Switch    // the last one; nil: none
 
-	several   bool // it is shared, and has more than one publisher
-	published bool // it is the path of a publication that has a route
+	several   bool              // it is shared, and has more than one publisher
+	extended  map[Source]Source // its sources, by those of the prefixes that they were made of
+	published bool              // it is the path of a publication that has a route
 }
 
 // supply is what a connection offers under a path: a source, or for this process a broadcast.

@@ -4,9 +4,11 @@ import (
 	"cmp"
 	"maps"
 	"slices"
+	"strings"
 	"time"
 
 	"github.com/moqmesh/moqmesh/internal/route"
+	"github.com/moqmesh/moqmesh/moq/wire"
 )
 
 // A shared namespace is one broadcast with several publishers, see [route.Publication]. This file tells the broadcast who
@@ -16,6 +18,7 @@ import (
 type publication struct {
 	route.Publication
 	source Source
+	peer   route.Peer
 }
 
 // SharedID returns the first hop for the route of a session that joins a namespace: that of the publishers who are there,
@@ -63,9 +66,15 @@ func (o *Origin) settlePublicationLocked(path string, p route.Publication, n *na
 			all = make(map[string]publication)
 			o.publications[p.Namespace] = all
 		}
-		all[path] = publication{p, serving.source}
+		all[path] = publication{p, serving.source, serving.peer}
 	}
 	o.shareLocked(p.Namespace, len(o.moves))
+	if p.OneTrack {
+		return
+	}
+	for below := range o.paths.beginning(strings.TrimPrefix(p.Namespace+"/", "/")) {
+		o.shareLocked(below, len(o.moves))
+	}
 }
 
 // continuesLocked reports whether a route from a publisher leads to the broadcast of n. Sessions that begin to share a
@@ -82,23 +91,51 @@ func (o *Origin) shareLocked(path string, before int) {
 		return
 	}
 	best, _ := o.table.Serving(path)
-	nearest := publisher{relay: cmp.Or(best.FirstRelay(), o.id), local: best.FirstRelay() == 0}
+	nearest := publisher{peer: best.Peer, relay: cmp.Or(best.FirstRelay(), o.id), local: best.FirstRelay() == 0}
 	if s, here := n.supply(best.Peer); here {
 		nearest.source = s.source
 	}
-	b, list := n.b, o.publishersLocked(path, nearest)
+	b, list := n.b, o.publishersLocked(path, n, nearest)
 	n.several = len(list) > 1
 	b.nearest.Store(nearest.relay)
 	o.moves = slices.Insert(o.moves, before, func() { b.share(list) })
 }
 
-// publishersLocked groups the publications of a namespace by session if they are here, and otherwise by relay. nearest is
+// extensible is a source that can provide the namespaces below its own.
+type extensible interface {
+	Below(suffix string) Source
+}
+
+// publicationsLocked returns those of a namespace, and then those of its prefixes, whose publishers may have its tracks too.
+func (o *Origin) publicationsLocked(path string, n *name) (list []publication) {
+	extended := make(map[Source]Source)
+	for at := path; ; at = parent(at) {
+		all := o.publications[at]
+		for _, name := range slices.Sorted(maps.Keys(all)) { // all relays follow the routes of the same name
+			p := all[name]
+			if at != path {
+				above, ok := p.source.(extensible)
+				if !ok || p.OneTrack || !o.serves(at, path) {
+					continue
+				}
+				suffix, _ := wire.TrimPathPrefix(path, at)
+				extended[p.source] = cmp.Or(extended[p.source], n.extended[p.source], above.Below(suffix))
+				p.source = extended[p.source]
+			}
+			list = append(list, p)
+		}
+		if isTop(at) {
+			n.extended = extended
+			return list
+		}
+	}
+}
+
+// publishersLocked groups the publications for a namespace by session if they are here, and otherwise by relay. nearest is
 // where the serving route leads. It is used for that relay, since only the serving route is monitored.
-func (o *Origin) publishersLocked(path string, nearest publisher) (list []publisher) {
-	all := o.publications[path]
-	for _, name := range slices.Sorted(maps.Keys(all)) { // all relays follow the routes of the same name
-		p := all[name]
-		next := publisher{source: p.source, relay: p.Relay, local: p.Relay == o.id}
+func (o *Origin) publishersLocked(path string, n *name, nearest publisher) (list []publisher) {
+	for _, p := range o.publicationsLocked(path, n) {
+		next := publisher{source: p.source, peer: p.peer, relay: p.Relay, local: p.Relay == o.id}
 		if next.same(nearest) && nearest.source != nil {
 			next.source = nearest.source
 		}

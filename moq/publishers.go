@@ -6,6 +6,8 @@ import (
 	"errors"
 	"maps"
 	"slices"
+
+	"github.com/moqmesh/moqmesh/internal/route"
 )
 
 // While a broadcast has several publishers, each of its tracks has a feed from every one that may have it, and ends with
@@ -18,6 +20,7 @@ import (
 // publisher is a session at this relay, or all those at another one.
 type publisher struct {
 	source Source
+	peer   route.Peer
 	relay  uint64 // hop id
 	local  bool
 
@@ -27,7 +30,7 @@ type publisher struct {
 }
 
 func (p publisher) same(o publisher) bool {
-	return p.relay == o.relay && (!p.local || p.source == o.source)
+	return p.relay == o.relay && (!p.local || p.peer == o.peer)
 }
 
 // offers reports whether p may have a track, and since when.

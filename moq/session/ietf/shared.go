@@ -5,7 +5,9 @@ import (
 	"time"
 
 	"github.com/moqmesh/moqmesh/internal/route"
+	"github.com/moqmesh/moqmesh/moq"
 	"github.com/moqmesh/moqmesh/moq/session/core"
+	"github.com/moqmesh/moqmesh/moq/wire"
 )
 
 // shares reports whether the peer's namespaces are open to other publishers, as the drafts have it. To a peer that knows
@@ -17,6 +19,9 @@ func (s *Session) shares() bool {
 
 // sharedRoute returns the route of a namespace that the peer shares.
 func sharedRoute(id uint64) route.Route { return route.Route{Hops: []uint64{id, 0}} }
+
+// Below returns the source for a namespace below that of u.
+func (u *upstream) Below(suffix string) moq.Source { return u.s.Source(wire.JoinPath(u.path, suffix)) }
 
 // lastSerial is that of the newest publication in this process.
 var lastSerial atomic.Uint64

@@ -205,6 +205,22 @@ func TestAdvertisersShareANamespace(t *testing.T) {
 	})
 }
 
+// A track in a namespace does not hide the others, whose publisher has advertised a prefix of it.
+func TestPublisherOfAPrefixSharesANamespace(t *testing.T) {
+	eachPlacing(t, func(r row, first, second *side) {
+		below := func(name string) moqt.Track {
+			return moqt.Track{Namespace: moqt.SplitPath(camera + "/left"), Name: name}
+		}
+		audio, video := r.advertiseAt(first, "audio"), r.offerAt(second, r.v, below("video"), nil)
+		listening, watching := r.askEverywhere(below("audio")), r.askEverywhere(below("video"))
+		answerAll(audio)
+		audio.sendGroups("a", 0)
+		video.sendGroups("v", 0)
+		expect(listening, false, "a0")
+		expect(watching, false, "v0")
+	})
+}
+
 // A publisher that is told to go away publishes its track in a new session before it leaves the old one.
 func TestSecondSessionContinuesATrack(t *testing.T) {
 	endings := map[string]func(*sender){

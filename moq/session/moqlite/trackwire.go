@@ -42,6 +42,9 @@ func (s *Session) routesTracks() bool {
 	return s.carriesObjects() && s.peer.Config.Setup.Tracks && s.peerSetup.Tracks
 }
 
+// Below returns the source for a namespace below that of u.
+func (u *upstream) Below(suffix string) moq.Source { return u.s.Source(wire.JoinPath(u.path, suffix)) }
+
 // refusalDialect encodes refusals. Draft 18 has a number for every status.
 var refusalDialect = moqt.Dialect{Version: moqt.Draft18}
 
