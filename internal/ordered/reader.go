@@ -126,8 +126,8 @@ func (r *Reader) Close() {
 	r.supply.close()
 }
 
-// Next waits for the next item. It returns [io.EOF], unwrapped, only if the publisher has ended the track and each group
-// was delivered or reported. After an error of ctx it can be called again.
+// Next waits for the next item. It returns [io.EOF], unwrapped, only if the publisher has ended the track and each
+// group was delivered or reported. After an error of ctx it can be called again.
 func (r *Reader) Next(ctx context.Context) (Item, error) {
 	if r.timescale == 0 {
 		info, err := r.track.Info(ctx)
@@ -174,7 +174,7 @@ func (r *Reader) poll(now time.Time) (item Item, ok bool, next time.Time, err er
 	// Groups stay in the subscription while there are others to read, so that those expire which a slow caller has
 	// no use for. A reader that fetches or measures its lag has to look ahead.
 	if r.queue.Policy.Fetches == 0 && r.opts.MaxLag == 0 {
-		if item, ok = r.read(now); ok {
+		if item, ok := r.read(now); ok {
 			return item, true, next, nil
 		}
 	}
@@ -183,10 +183,11 @@ func (r *Reader) poll(now time.Time) (item Item, ok bool, next time.Time, err er
 	if failure == nil {
 		r.startFetches(now)
 	}
-	if item, ok = r.read(now); ok {
+	if item, ok := r.read(now); ok {
 		return item, true, next, nil
 	}
-	if failure = cmp.Or(failure, r.track.Err()); failure != nil { // its groups have ended with it, and are no gaps
+	failure = cmp.Or(failure, r.track.Err())
+	if failure != nil { // its groups have ended with it, and are no gaps
 		return item, false, next, broken(failure)
 	}
 	next = r.startFetches(now) // a group may just have broken off

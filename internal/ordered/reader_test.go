@@ -155,6 +155,17 @@ func TestBacklogThatComesNewestFirstIsAwaited(t *testing.T) {
 	})
 }
 
+func TestOldGroupThatComesAfterAFreshStartIsReported(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		wanted := moq.SubscribeOptions{MaxAge: moq.Unlimited, Start: moq.Start{Kind: moq.StartFresh}}
+		r := newRig(t, wanted, Options{Policy: patient})
+		r.write(1, 5)
+		r.expect(2*time.Second, "5")
+		r.write(1, 3)
+		r.expect(time.Second, "missing:3.0-3")
+	})
+}
+
 func TestStartWithinAGroup(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		wanted := moq.SubscribeOptions{MaxAge: moq.Unlimited, Start: moq.Start{Kind: moq.StartAt, Group: 1, Frame: 7}}

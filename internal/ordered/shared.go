@@ -12,8 +12,8 @@ import (
 )
 
 // Shared is a track that several readers read, each from its own place. They fetch group after group by number, from
-// the cache or else from the publisher. Its subscription, if it has one, fills the cache and tells how far the track has
-// come. It is safe for concurrent use.
+// the cache or else from the publisher. Its subscription, if it has one, fills the cache and tells how far the track
+// has come. It is safe for concurrent use.
 type Shared struct {
 	track    *moq.Track
 	close    func()
@@ -119,7 +119,8 @@ func (s *Shared) Passed(group uint64) bool {
 	return s.next > group+1
 }
 
-// First waits for a group from the given one on, and returns the lowest that is here. ok is false at the end of the track.
+// First waits for a group from the given one on, and returns the lowest that is here. ok is false at the end of the
+// track.
 func (s *Shared) First(ctx context.Context, from uint64) (group uint64, ok bool) {
 	if s.arrived.Wait(ctx, &s.mu, func() bool { return s.ended || s.next > from }) != nil {
 		return 0, false
@@ -136,7 +137,8 @@ func (s *Shared) First(ctx context.Context, from uint64) (group uint64, ok bool)
 // has no end: each number that cannot be had is a gap, after which the caller goes on at [Shared.First] or stops. stall
 // is that of [Policy].
 func (s *Shared) Read(from uint64, priority uint8, stall time.Duration) *Reader {
-	r := newReader(Options{Policy: Policy{Grace: s.deadline, Stall: stall, Fetches: 1, Retries: 1}, FetchPriority: priority})
+	policy := Policy{Grace: s.deadline, Stall: stall, Fetches: 1, Retries: 1}
+	r := newReader(Options{Policy: policy, FetchPriority: priority})
 	r.track, r.supply = s.track, &byNumber{shared: s, reader: r}
 	r.queue.Expect(time.Now(), from)
 	s.mu.Lock()

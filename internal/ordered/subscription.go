@@ -57,6 +57,9 @@ func (s *subscription) take(now time.Time, r *Reader) (over bool, err error) {
 func (s *subscription) takeGroups(now time.Time, r *Reader) {
 	for g, ok := s.sub.Next(); ok; g, ok = s.sub.Next() {
 		r.arrive(now, g.Sequence(), newSource(g))
+		if s.wanted.Start.Kind == moq.StartFresh && g.Sequence() >= r.opts.Floor {
+			r.queue.Want(g.Sequence())
+		}
 	}
 	for r.opts.Datagrams {
 		d, ok := s.sub.NextDatagram()

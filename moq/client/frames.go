@@ -18,8 +18,8 @@ type Frame struct {
 	Timescale uint64 // units of the timestamp in a second
 	Group     uint64 // number of its group within the track
 	Index     int    // within the group
-	// Gap is what is missing directly before this frame; nil = nothing. [Subscribe] and [Follower] set it. With Unordered it
-	// spans the groups that were given up since the last frame, and may include some that have arrived.
+	// Gap is what is missing directly before this frame; nil = nothing. [Subscribe] and [Follower] set it. With
+	// Unordered it spans the groups that were given up since the last frame, and may include some that have arrived.
 	Gap *Gap
 }
 
@@ -33,18 +33,18 @@ func Frames(ctx context.Context, b *moq.Broadcast, key moq.TrackKey, opts moq.Su
 
 // ReadOptions say what to do about groups that are late or missing.
 type ReadOptions struct {
-	// Deadline is how long a missing group is awaited after the next one has arrived; 0 = 3 s. The wait ends earlier when
-	// the subscription's MaxAge has passed. A group that was reset is awaited for at most a second.
+	// Deadline is how long a missing group is awaited after the next one has arrived; 0 = 3 s. The wait ends earlier
+	// when the subscription's MaxAge has passed. A group that was reset is awaited for at most a second.
 	Deadline time.Duration
-	// Fetch requests a group that was reset, or is a second late. Then a reader gets all that is younger than MaxAge, as
-	// long as the relay or the publisher has it.
+	// Fetch requests a group that was reset, or is a second late. Then a reader gets all that is younger than MaxAge,
+	// as long as the relay or the publisher has it.
 	Fetch bool
 	// MaxBytes is how much may wait behind a group before that is given up; 0 = 64 MiB.
 	MaxBytes int64
 	// Unordered yields each frame as soon as it arrives, so frames of different groups can be interleaved.
 	Unordered bool
-	// OnGap is called for whatever is given up, between the frames and in their goroutine; nil = nobody is told. A group
-	// that arrives after all is still yielded if no later one has been, or with Unordered.
+	// OnGap is called for whatever is given up, between the frames and in their goroutine; nil = nobody is told. A
+	// group that arrives after all is still yielded if no later one has been, or with Unordered.
 	OnGap func(Gap)
 
 	onEnd func(group uint64) // is called after the last frame of a complete group; can be nil

@@ -170,7 +170,8 @@ func TestReadNeverGoesBack(t *testing.T) {
 					}
 				}()
 				got, opts := "", moq.SubscribeOptions{MaxAge: time.Minute}
-				err := read(t.Context(), b, moq.TrackKey{Name: "data"}, opts, ReadOptions{Unordered: tt.unordered}, func(f Frame) error {
+				how := ReadOptions{Unordered: tt.unordered}
+				err := read(t.Context(), b, moq.TrackKey{Name: "data"}, opts, how, func(f Frame) error {
 					got += string(f.Payload)
 					return nil
 				})

@@ -149,7 +149,8 @@ func (s *stream) subscribe(ctx context.Context, from feed.Source, t *track, star
 	if t.isTranscoded() { // where each packet of Opus is a group, some have no AAC
 		policy.Deadline = resendWait
 	}
-	key, wanted := moq.TrackKey{Suffix: from.Suffix, Name: t.Name}, moq.SubscribeOptions{Priority: 128, MaxAge: maxAge, Start: start}
+	key := moq.TrackKey{Suffix: from.Suffix, Name: t.Name}
+	wanted := moq.SubscribeOptions{Priority: 128, MaxAge: maxAge, Start: start}
 	frames, err := ordered.Subscribe(from.Broadcast, key, wanted, ordered.Options{Policy: policy})
 	if err != nil {
 		return err
@@ -167,7 +168,8 @@ func (s *stream) subscribe(ctx context.Context, from feed.Source, t *track, star
 				"cure", "check the bandwidth from the relay and to the destination")
 		case f.Kind == ordered.IsFrame:
 			begun = true
-			samples, err := reader.Samples(nil, container.Frame{Index: f.Index, Timestamp: f.Timestamp, Timescale: f.Timescale, Payload: f.Payload})
+			frame := container.Frame{Index: f.Index, Timestamp: f.Timestamp, Timescale: f.Timescale, Payload: f.Payload}
+			samples, err := reader.Samples(nil, frame)
 			if err != nil {
 				s.warn("damaged frame skipped", "track", t.Name, "group", f.Group, "err", err)
 			}

@@ -33,7 +33,8 @@ func (g *groupStore) prepare(ctx context.Context, group uint64) (stored int, who
 	if ok {
 		return stored, false, nil
 	}
-	if stored, whole, err = g.w.Resume(ctx, group); err == nil && !whole {
+	stored, whole, err = g.w.Resume(ctx, group)
+	if err == nil && !whole {
 		g.open[group] = stored
 	}
 	return stored, whole, err
@@ -47,13 +48,15 @@ func (g *groupStore) add(ctx context.Context, item ordered.Item) (more bool) {
 		return false
 	case err != nil:
 	case item.Kind == ordered.IsGroupEnd:
-		if err = persist(ctx, func() error { return g.w.Finish(item.Group, true) }); err == nil {
+		err = persist(ctx, func() error { return g.w.Finish(item.Group, true) })
+		if err == nil {
 			delete(g.open, item.Group)
 		}
 	case item.Index > stored:
 		err = errors.New("the group lacks its first frames")
 	case item.Index == stored:
-		if err = persist(ctx, func() error { return g.w.Append(item.Group, item.Frame) }); err == nil {
+		err = persist(ctx, func() error { return g.w.Append(item.Group, item.Frame) })
+		if err == nil {
 			g.open[item.Group]++
 			g.heard()
 		}

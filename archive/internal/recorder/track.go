@@ -68,7 +68,8 @@ func (c *trackCopy) copy(ctx context.Context) error {
 	if c.floor > opts.Start.Group {
 		opts.Start = moq.Start{Kind: moq.StartAt, Group: c.floor}
 	}
-	if c.frames, err = ordered.Subscribe(c.broadcast, moq.TrackKey{Name: c.name}, opts, c.options()); err != nil {
+	c.frames, err = ordered.Subscribe(c.broadcast, moq.TrackKey{Name: c.name}, opts, c.options())
+	if err != nil {
 		return err
 	}
 	defer c.frames.Close()
@@ -127,15 +128,16 @@ func (c *trackCopy) recallPending(ctx context.Context) {
 	}
 }
 
-// options are those of the reader. Groups overlap and may never end, so it takes them side by side. One that cannot be fetched
-// may still come late, and is lost only after [Patience].
+// options are those of the reader. Groups overlap and may never end, so it takes them side by side. One that cannot be
+// fetched may still come late, and is lost only after [Patience].
 func (c *trackCopy) options() ordered.Options {
 	policy := ordered.Policy{
 		Deadline: Patience, Grace: resendWait, Unordered: true, MaxOpen: maxGroups, Repeats: true,
 		Fetches: maxBroadcastFetches, FetchAfter: reorderWait, Retries: fetchAttempts - 1, RetryAfter: fetchWait,
 	}
 	return ordered.Options{
-		Policy: policy, Floor: c.floor, Datagrams: true, FetchPriority: healPriority, FetchTimeout: fetchTimeout, Admit: c.limit.acquire,
+		Policy: policy, Floor: c.floor, Datagrams: true,
+		FetchPriority: healPriority, FetchTimeout: fetchTimeout, Admit: c.limit.acquire,
 	}
 }
 

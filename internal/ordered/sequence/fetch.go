@@ -31,7 +31,8 @@ func (q *Queue[T]) Fetch(now time.Time) (_ *Slot[T], next time.Time) {
 		if !q.wantsFetch(s) || !q.Policy.Unordered && !s.fromTop && !q.withinReach(s) {
 			continue
 		}
-		if q.judge(now, s); s.refused {
+		q.judge(now, s)
+		if s.refused {
 			next = now // its gap is due
 			continue
 		}

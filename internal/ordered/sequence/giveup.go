@@ -21,7 +21,8 @@ type Verdict[T any] struct {
 	Next   time.Time // zero = only after an event
 }
 
-// GiveUp returns the next gap that is due. The caller has read all that is readable, and told the queue of all arrivals.
+// GiveUp returns the next gap that is due. The caller has read all that is readable, and told the queue of all
+// arrivals.
 func (q *Queue[T]) GiveUp(now time.Time, p Pressure[T]) (v Verdict[T]) {
 	if len(q.late) > 0 {
 		v.Gap, v.OK, q.late = q.late[0], true, q.late[1:]
@@ -120,7 +121,8 @@ func (q *Queue[T]) judge(now time.Time, s *Slot[T]) {
 // due returns when and why a slot is given up if nothing happens; zero = never.
 func (q *Queue[T]) due(now time.Time, s *Slot[T]) (Reason, time.Time) {
 	switch {
-	case q.wantsFetch(s) && q.Policy.Unordered && s.reason != Missing: // a broken group waits only so long for its fetch
+	case q.wantsFetch(s) && q.Policy.Unordered && s.reason != Missing:
+		// A broken group waits only so long for its turn to be fetched.
 		return s.reason, s.fetchAt.Add(q.Policy.Deadline)
 	case s.state != absent || q.wantsFetch(s):
 		return Slow, q.slowAt(s)

@@ -20,7 +20,8 @@ const AtOnce = -time.Nanosecond
 type Policy struct {
 	// Deadline is how long a missing group is awaited after the next one has arrived. A fetch can take longer.
 	Deadline time.Duration
-	// Grace is the same for what nobody has promised: a reset group that may be sent again, and groups before the first.
+	// Grace is the same for what nobody has promised: a reset group that may be sent again, and groups before the
+	// first.
 	Grace time.Duration
 	// Stall is how long a group may bring nothing after a later one has arrived; 0 = until it expires.
 	Stall time.Duration
@@ -98,7 +99,7 @@ type Queue[T any] struct {
 
 	slots     []*Slot[T]
 	passed    []Gap // the last gaps, whose groups may yet arrive
-	late      []Gap // groups that have arrived after their numbers were reported as unused
+	late      []Gap // see tooLate
 	numbering numbering
 	refusals  int // in a row, of an unordered reader
 
@@ -173,7 +174,8 @@ func (q *Queue[T]) fill(now time.Time, i int, group uint64) *Slot[T] {
 	}
 	adjacent := group == hole.last || group == hole.first && group > q.low
 	s := q.carve(i, group)
-	if i, _ = q.find(group); i > 0 && !q.Policy.Unordered {
+	i, _ = q.find(group)
+	if i > 0 && !q.Policy.Unordered {
 		// A backlog comes newest first, so the wait for the lower groups begins anew.
 		if below := q.slots[i-1]; below.state == absent && below.reason == Missing {
 			below.since, below.fetchAt = now, now.Add(q.Policy.FetchAfter)
@@ -233,9 +235,20 @@ func (q *Queue[T]) revive(s *Slot[T]) bool {
 		return true
 	}
 	if gap.Reason == Unused {
-		q.late = append(q.late, Gap{First: s.first, Last: s.first, Reason: Missing})
+		q.tooLate(s.first)
 	}
 	return false
+}
+
+// tooLate notes a group that has arrived after its turn, and was not reported as lost. If too many wait to be reported,
+// the last gap grows.
+func (q *Queue[T]) tooLate(group uint64) {
+	if len(q.late) < maxHoles {
+		q.late = append(q.late, Gap{First: group, Last: group, Reason: Missing})
+		return
+	}
+	last := &q.late[len(q.late)-1]
+	last.First, last.Last = min(last.First, group), max(last.Last, group)
 }
 
 // saw counts a group. When that proves the publisher dense, an unordered reader wants the numbers that it had doubted.
@@ -251,7 +264,8 @@ func (q *Queue[T]) saw(now time.Time, adjacent bool) {
 	})
 }
 
-// addHole adds the numbers from first to below end, except those that have a slot. It returns the lowest new slot, or nil.
+// addHole adds the numbers from first to below end, except those that have a slot. It returns the lowest new slot, or
+// nil.
 func (q *Queue[T]) addHole(now time.Time, first, end uint64) (lowest *Slot[T]) {
 	for first < end {
 		i, taken := q.find(first)

@@ -77,7 +77,8 @@ func TestLongGapCostsFewFetches(t *testing.T) {
 		t.Errorf("lost at once: %v", d.gaps)
 	}
 	d.wait(archive.Deadline)
-	if want := []Gap{{First: 2, Last: 999_996}, {First: 999_999, Last: 999_999, Err: errLacks}}; !slices.Equal(d.gaps, want) {
+	want := []Gap{{First: 2, Last: 999_996}, {First: 999_999, Last: 999_999, Err: errLacks}}
+	if !slices.Equal(d.gaps, want) {
 		t.Errorf("lost %v, want %v", d.gaps, want)
 	}
 }
@@ -117,12 +118,14 @@ func TestOrderedReaderFetchesTheTopOfAHole(t *testing.T) {
 	d := newDriver(Policy{Deadline: time.Second, Fetches: 8}, func(group uint64) bool { return group >= 900 })
 	d.arrive(0, 1000)
 	d.wait(time.Second)
-	if len(d.read) != 102 || len(d.asked) > 100+2*maxRefusals || len(d.gaps) != 1 || d.gaps[0].First != 1 || d.gaps[0].Last != 899 {
+	want := []Gap{{First: 1, Last: 899, Err: errLacks}}
+	if len(d.read) != 102 || len(d.asked) > 100+2*maxRefusals || !slices.Equal(d.gaps, want) {
 		t.Errorf("%d groups after %d fetches, and the gaps %v", len(d.read), len(d.asked), d.gaps)
 	}
 }
 
-// Whatever arrives when, each number is read or reported, no group is read twice, and an ordered reader keeps the order.
+// Whatever arrives when, each number is read or reported, no group is read twice, and an ordered reader keeps the
+// order.
 func TestEveryNumberIsReadOrReported(t *testing.T) {
 	const groups = 60
 	for seed := range uint64(2000) {
@@ -145,7 +148,8 @@ func TestEveryNumberIsReadOrReported(t *testing.T) {
 			t.Fatalf("seed %d: read %v, and %d slots are left", seed, d.read, d.Len())
 		}
 		for n := range uint64(groups) {
-			if !slices.Contains(d.read, n) && !slices.ContainsFunc(d.gaps, func(g Gap) bool { return g.First <= n && n <= g.Last }) {
+			reported := slices.ContainsFunc(d.gaps, func(g Gap) bool { return g.First <= n && n <= g.Last })
+			if !reported && !slices.Contains(d.read, n) {
 				t.Fatalf("seed %d: group %d has vanished; read %v, gaps %v", seed, n, d.read, d.gaps)
 			}
 		}

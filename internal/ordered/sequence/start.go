@@ -18,6 +18,13 @@ func (q *Queue[T]) Expect(now time.Time, group uint64) {
 	}
 }
 
+// Want notes that a group was wanted even if it is below the first one that was delivered, which makes it a gap.
+func (q *Queue[T]) Want(group uint64) {
+	if q.begun && !q.Policy.Unordered && group < q.low {
+		q.tooLate(group)
+	}
+}
+
 // SkipFrames notes that the frames of a group below an index are not wanted. Call it before the group has a slot.
 func (q *Queue[T]) SkipFrames(group uint64, below int) { q.startGroup, q.startFrame = group, below }
 

@@ -66,7 +66,8 @@ func (p *publisher) Open(w *moq.TrackWriter) {
 	})
 }
 
-// send writes some frames of a group that began a while ago, each at its time. It resets the group unless those are all.
+// send writes some frames of a group that began a while ago, each at its time. It resets the group unless those are
+// all.
 func (p *publisher) send(track *moq.TrackWriter, g *group, frames int, ago time.Duration) {
 	w, err := track.Group(g.number)
 	if err != nil {

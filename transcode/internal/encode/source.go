@@ -38,7 +38,8 @@ func openSource(b *moq.Broadcast, t container.Track, floor uint64, skipped func(
 	wanted := moq.SubscribeOptions{Priority: Priority(t.Video), MaxAge: MaxAge, Start: moq.Start{NoEarlier: true}}
 	// Some publishers always skip numbers, and waiting would only delay their video. Audio is overtaken from the start.
 	policy := ordered.Policy{Deadline: deadline, Grace: deadline, MaxLag: maxLag, Sparse: t.Video}
-	frames, err := ordered.Subscribe(b, moq.TrackKey{Name: t.Name}, wanted, ordered.Options{Policy: policy, Floor: floor, Prompt: true})
+	opts := ordered.Options{Policy: policy, Floor: floor, Prompt: true}
+	frames, err := ordered.Subscribe(b, moq.TrackKey{Name: t.Name}, wanted, opts)
 	return &source{frames: frames, reader: container.NewReader(t.Parsed), skipped: skipped}, err
 }
 
@@ -64,7 +65,9 @@ func (s *source) next(ctx context.Context) (Sample, error) {
 
 // unpack takes the samples of a frame. If that is damaged, it leaves the group.
 func (s *source) unpack(item ordered.Item) {
-	frame := container.Frame{Index: item.Index, Timestamp: item.Timestamp, Timescale: item.Timescale, Payload: item.Payload}
+	frame := container.Frame{
+		Index: item.Index, Timestamp: item.Timestamp, Timescale: item.Timescale, Payload: item.Payload,
+	}
 	samples, err := s.reader.Samples(nil, frame)
 	s.group, s.samples = item.Group, samples
 	if err != nil {

@@ -47,7 +47,8 @@ func (s Source) follow(ctx context.Context, track string, priority uint8, take f
 	if err != nil {
 		return err
 	}
-	frames, err := ordered.Subscribe(b, key, newest(priority), ordered.Options{Policy: ordered.Policy{Stall: ordered.AtOnce}, Prompt: true})
+	opts := ordered.Options{Policy: ordered.Policy{Stall: ordered.AtOnce}, Prompt: true}
+	frames, err := ordered.Subscribe(b, key, newest(priority), opts)
 	if err != nil {
 		return err
 	}

@@ -18,10 +18,11 @@ const (
 	// reorderWait is how long a group that cannot be fetched is awaited after it was overtaken or reset. Groups often
 	// overtake each other where each audio packet is one.
 	reorderWait = time.Second
-	// groupTimeout is how long a group may bring nothing after a later one has arrived, for a reader that can go on there.
+	// groupTimeout is how long a group may bring nothing after a later one has arrived, for a reader that can go on
+	// there.
 	groupTimeout = 2500 * time.Millisecond
-	// After an audio group below shortGroup, the next aheadGroups are requested at once. Some publishers send each packet as
-	// a group, and a round trip for each would take longer than the audio plays.
+	// After an audio group below shortGroup, the next aheadGroups are requested at once. Some publishers send each
+	// packet as a group, and a round trip for each would take longer than the audio plays.
 	shortGroup, aheadGroups = 250 * time.Millisecond, 16
 )
 
@@ -78,13 +79,14 @@ func (t *Track) SparseFrames(ctx context.Context, init *cmaf.Init, group uint64,
 	}
 }
 
-// AllFrames is Frames that goes on after an error, with the next group that is here. It also leaves a group that stalls. It
-// ends with the track or ctx.
+// AllFrames is Frames that goes on after an error, with the next group that is here. It also leaves a group that
+// stalls. It ends with the track or ctx.
 func (t *Track) AllFrames(ctx context.Context, init *cmaf.Init, group uint64, first int) iter.Seq2[Frame, error] {
 	return func(yield func(Frame, error) bool) {
 		for more := true; more; first = 0 {
 			pass := pass{init: init, group: group, next: first, yield: yield, stall: groupTimeout}
-			if more = pass.run(ctx, t) && ctx.Err() == nil; more {
+			more = pass.run(ctx, t) && ctx.Err() == nil
+			if more {
 				group, more = t.First(ctx, pass.group+1)
 			}
 		}
@@ -115,7 +117,8 @@ func (p *pass) run(ctx context.Context, t *Track) bool {
 		case err != nil:
 		case item.Kind == ordered.IsFrame:
 			var more bool
-			if more, err = p.unpack(item); !more {
+			more, err = p.unpack(item)
+			if !more {
 				return false
 			}
 		case item.Kind == ordered.IsGroupEnd:
@@ -148,7 +151,9 @@ func (p *pass) unpack(item ordered.Item) (more bool, damaged error) {
 	if p.reader == nil {
 		p.reader = container.NewReader(p.init)
 	}
-	frame := container.Frame{Index: item.Index, Timestamp: item.Timestamp, Timescale: item.Timescale, Payload: item.Payload}
+	frame := container.Frame{
+		Index: item.Index, Timestamp: item.Timestamp, Timescale: item.Timescale, Payload: item.Payload,
+	}
 	if item.Index < p.next {
 		if container.Repackaged(p.init) {
 			_, _ = p.reader.Samples(nil, frame) // later decode times depend on it

@@ -159,7 +159,8 @@ func (x *indexer) readTrack(ctx context.Context, t hlsindex.Track, init *cmaf.In
 	if ok {
 		for f, err := range track.AllFrames(ctx, init, group, frame) {
 			if err == nil { // otherwise the author notices what is missing, and lists a gap
-				x.add(ctx, t.Name, f.Frame, (f.Timestamp - hlsindex.Time(f.PTS, init.Timescale)).Truncate(time.Millisecond))
+				skew := f.Timestamp - hlsindex.Time(f.PTS, init.Timescale)
+				x.add(ctx, t.Name, f.Frame, skew.Truncate(time.Millisecond))
 			}
 		}
 	}
