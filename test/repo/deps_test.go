@@ -140,7 +140,10 @@ func TestImportsPointDown(t *testing.T) {
 // Imports between two top-level folders run one way. Each package below internal counts as a folder, except
 // those that are part of another folder and lie there only so that other programs cannot import them.
 func TestImportsBetweenFolders(t *testing.T) {
-	partOf := map[string]string{"internal/route": "moq", "internal/capacity": "moq", "internal/fleet": "control"}
+	partOf := map[string]string{
+		"internal/route": "moq", "internal/capacity": "moq", "internal/ordered": "moq", "internal/ordered/sequence": "moq",
+		"internal/fleet": "control",
+	}
 	top := func(dir string) string {
 		parts := strings.Split(cmp.Or(partOf[dir], dir), "/")
 		if parts[0] == "internal" {
