@@ -308,7 +308,7 @@ export class MoqPlayer extends BaseElement {
   get textTracks() { return this.#captions.textTracks; }
 
   /** The timestamp of the frame on screen, in seconds on the publisher's clock; without video, that of the audio.
-   * null = there is none, or HLS plays. The event frame tells of each frame. */
+   * null = there is none, or HLS plays. The event frame tells of each frame. @returns {number | null} */
   get mediaTime() {
     const time = this.#hls || this.#over.signal.aborted ? null : this.#screen?.mediaTime ?? null;
     return time === null ? null : time / 1000;

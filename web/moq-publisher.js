@@ -82,7 +82,8 @@ export class MoqPublisher extends BaseElement {
     return { pictures: 0, dropped: 0, sound: false, ...this.#studio?.stats, transport: this.#kind };
   }
 
-  /** The timestamp that a frame captured now gets, in seconds; null = no video is being published. */
+  /** The timestamp that a frame captured now gets, in seconds; null = no video is being published.
+   * @returns {number | null} */
   get mediaTime() {
     const time = this.#studio?.mediaTime ?? null;
     return time === null ? null : time / 1000;

@@ -131,7 +131,7 @@ export class Film extends EventTarget {
     return this.#renditions.source.run ?? "";
   }
 
-  /** The newest catalog of the broadcast. */
+  /** The newest catalog of the broadcast. @returns {import("./catalogs.js").Catalog} */
   get catalog() {
     return this.#renditions.source;
   }
