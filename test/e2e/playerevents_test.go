@@ -11,8 +11,10 @@ import (
 	"syscall"
 	"testing"
 
+	"github.com/moqmesh/moqmesh/internal/controlapi"
 	"github.com/moqmesh/moqmesh/internal/media/scte35"
 	"github.com/moqmesh/moqmesh/internal/test/testbrowser"
+	"github.com/moqmesh/moqmesh/internal/test/testfleet"
 	"github.com/moqmesh/moqmesh/internal/test/testmedia"
 	"github.com/moqmesh/moqmesh/internal/test/testpack"
 	"github.com/moqmesh/moqmesh/internal/test/testproc"
@@ -80,6 +82,44 @@ func TestPlayerEvents(t *testing.T) {
 		t.Errorf("the recording has only the second encoder's cues: %v", cues)
 	}
 	expect(t, p, `gaps`, "")
+}
+
+// TestPlayerEventsFromTheAPI: the viewer of a private stream gets the events of the API's call, also with a new token
+// and after rewinding. The page uses Media Source Extensions.
+func TestPlayerEventsFromTheAPI(t *testing.T) {
+	b, f := testbrowser.Shared(t), testfleet.New(t, testfleet.Options{})
+	stream := f.StartWithStream(t, controlapi.Fields{"record": true, "rewind": true}).ID
+	f.StartServices(t, f.Archive, f.Ingest)
+	key := f.Call(t, "POST", "/v1/streams/"+stream+"/keys", f.Account, "")["key"]
+	address := fmt.Sprintf("rtmp://%s/live/%s", f.Ingest.Addr, key)
+	testproc.Start(t, "encoder", testmedia.Encoder(t, "600", "-f", "flv", address))
+	token := func() any { return f.Call(t, "POST", "/v1/tokens/viewer", f.Account, `{"stream":"`+stream+`"}`)["token"] }
+	p := b.OpenURL(t, "events", testmedia.PublisherPage(t))
+	p.Evaluate(t, `delete window.VideoDecoder; import("/moqmesh/moq-player.js").then(() => true)`, nil)
+	addPlayer(t, p, map[string]any{"api": f.API, "token": token()})
+	noteEvents(t, p)
+	awaitFrames(t, p)
+	p.Become(t, player+`.seekable.length === 1`)
+	p.Evaluate(t, `window.before = `+player+`.currentTime`, nil)
+	var want []string
+	for i := range 4 {
+		if i == 2 {
+			p.Evaluate(t, fmt.Sprintf(`%s.token = %q`, player, token()), nil)
+		}
+		body := fmt.Sprintf(`{"type":"bid","value":"<b>%d"}`, i)
+		answer := f.Call(t, "POST", "/v1/streams/"+stream+"/events", f.Account, body)
+		want = append(want, fmt.Sprintf("%s <b>%d %.0f true", answer["id"], i, answer["time_ms"]))
+		p.Become(t, fmt.Sprintf(`noted.length > %d`, i))
+	}
+	const got = `gaps.concat(noted.map((e) => (
+		[e.id, e.value, Math.round(1000 * e.mediaTime), e.shown > e.mediaTime - 0.001].join(" "))))`
+	expect(t, p, got, strings.Join(want, ","))
+
+	p.Evaluate(t, `window.after = `+player+`.currentTime`, nil)
+	p.Become(t, player+`.seekable.end(0) > after + 2`)
+	p.Evaluate(t, `noted.length = 0; `+player+`.currentTime = before`, nil)
+	p.Become(t, player+`.state === "replay" && noted.length >= 4`)
+	expect(t, p, got, strings.Join(want, ","))
 }
 
 // publishCues publishes cam.hang with a cue for every fifth frame, half a second ahead of it, and an ID3 tag at the same
