@@ -2,21 +2,32 @@ package moq
 
 import "time"
 
+// maxSideBySide is how many groups of objects a track keeps beyond their time because they still grow.
+const maxSideBySide = 16
+
 // expireLocked drops groups that are too far behind the live edge for the track.
 func (t *Track) expireLocked() {
 	if t.info == nil {
 		return
 	}
 	budget := t.info.units(t.info.MaxAge)
-	for len(t.groups) > 0 && t.staleLocked(t.groups[0], budget) {
-		t.removeLocked(t.groups[0], ErrExpired)
+	for kept := 0; kept < len(t.groups) && t.supersededLocked(t.groups[kept], budget); {
+		if g := t.groups[kept]; kept < maxSideBySide && (t.recentLocked(g, budget) || g.set.written()) {
+			kept++
+		} else {
+			t.removeLocked(g, ErrExpired)
+		}
 	}
 }
 
-// staleLocked reports whether g is at least budget timestamp units behind the live edge, measured
-// from the start of the next group. A next group without a frame is skipped: it may never get one,
-// and later ones start no earlier.
+// staleLocked reports whether g is at least budget timestamp units behind the live edge.
 func (t *Track) staleLocked(g *Group, budget uint64) bool {
+	return t.supersededLocked(g, budget) && !t.recentLocked(g, budget)
+}
+
+// supersededLocked reports whether the group after g began at least budget before the live edge. A next group without a
+// frame is skipped: it may never get one, and later ones start no earlier.
+func (t *Track) supersededLocked(g *Group, budget uint64) bool {
 	edge := t.edgeLocked()
 	if edge == nil || edge.Sequence <= g.Sequence {
 		return false
@@ -25,6 +36,20 @@ func (t *Track) staleLocked(g *Group, budget uint64) bool {
 	_, at := edge.spanLocked()
 	reach, _ := next.spanLocked()
 	return at >= reach && at-reach >= budget
+}
+
+// recentLocked reports whether the last object of a superseded group is less than budget behind the live edge. MoQ Transport
+// lets groups grow side by side.
+func (t *Track) recentLocked(g *Group, budget uint64) bool {
+	set := g.set
+	if g.sub != nil {
+		set = g.sub.set
+	}
+	if set == nil || !set.largest.Set {
+		return false
+	}
+	_, at := t.edgeLocked().spanLocked()
+	return at-min(at, set.top) < budget
 }
 
 // staleLocked reports whether g has expired for this reader. A subgroup may continue a group that it has started.

@@ -122,7 +122,8 @@ func (t *Track) startFetch(sequence, frame uint64) (_ *Fetched, g *Group) {
 
 // keepFetchableLocked moves a finished group to those that can only be fetched.
 func (t *Track) keepFetchableLocked(g *Group) {
-	if t.fetched[g.Sequence] != nil || !g.readableLocked() {
+	doubtful := g.set != nil && t.layered && !g.set.complete() // a fetch has to ask the source anyway
+	if t.fetched[g.Sequence] != nil || !g.readableLocked() || doubtful {
 		t.removeLocked(g, ErrExpired)
 		return
 	}

@@ -114,6 +114,9 @@ func (w *GroupWriter) writeLocked(p []byte) error {
 		if w.stream.in == nil || w.stream.in.endedLocked() {
 			return nil
 		}
+		if err := w.checkCopyLocked(p); err != nil {
+			return err
+		}
 		data = w.stream.in.storage()
 	}
 	if w.at < len(data.frames) || data.pending <= w.left {

@@ -9,16 +9,16 @@ import (
 )
 
 // confirmWait is how long a fetch waits for the source to say what a gap in a cached group stands for.
-const confirmWait = time.Second
+const confirmWait = 2 * time.Second
 
-// errLost ends a fetch at objects that are known to be missing. ErrNotFound would say that they do not exist.
+// errLost ends a fetch at objects that are missing, or may be. ErrNotFound would say that they do not exist.
 var errLost = fmt.Errorf("objects are missing: %w", ErrEvicted)
 
 // ObjectFetch reads a range of one group in the order of the object ids. Its parts have an Object, unless the group
 // consists of plain frames.
 //
 // A fetch may leave out only objects that do not exist. So at a gap in a cached group it continues from the source. If
-// that cannot help, it fails where objects are known to be lost, and passes over other gaps.
+// that cannot help, it fails there.
 type ObjectFetch struct {
 	cached   *Fetched // a group with an objectSet; nil if there is none
 	sequence *Fetched // a group that is in order, read in its place; nil if there is none
@@ -27,7 +27,8 @@ type ObjectFetch struct {
 	priority uint8
 
 	asked bool     // the source has been asked about a gap
-	lost  bool     // and has said that objects are missing
+	ended bool     // and has sent all that it had
+	lost  bool     // or has said that objects are missing
 	left  uint64   // payload of the current object that has not been returned
 	rest  [][]byte // that payload, if it is from the cached group
 }
@@ -90,7 +91,7 @@ func (f *ObjectFetch) nextInSequence() (Part, State, bool, error) {
 		switch {
 		case !ok && state == Done && f.cached != nil && f.sequence.f.growing: // more may have arrived since
 			f.sequence.Close()
-			f.sequence = nil
+			f.sequence, f.ended = nil, true
 			return f.nextCached()
 		case !ok:
 			return Part{}, state, false, err
@@ -143,7 +144,9 @@ func (f *ObjectFetch) stepLocked() (ref objectRef, _ fetchStep, _ error) {
 		if found {
 			ref = s.index[i]
 		}
-		gap := found && !s.follows(ref.object(), f.next) || !found && (s.end.Set || s.damaged)
+		// Unless a group has one stream, nothing but a mark says that its last objects have arrived.
+		unmarked := !f.ended && (s.damaged || g.finished && g.track.layered)
+		gap := found && !s.follows(ref.object(), f.next) || !found && (s.end.Set || unmarked)
 		switch {
 		case f.next > f.last, !found && s.end.Set && f.next >= s.end.V:
 			return ref, fetchDone, nil
@@ -155,6 +158,8 @@ func (f *ObjectFetch) stepLocked() (ref objectRef, _ fetchStep, _ error) {
 			return ref, fetchDone, errLost
 		case s.mayBring(f.next, ref, found):
 			return ref, fetchWait, nil
+		case gap:
+			return ref, fetchDone, errLost
 		case !found || ref.id > f.last:
 			return ref, fetchDone, nil
 		case !ref.whole():

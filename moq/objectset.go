@@ -167,6 +167,7 @@ func (s *objectSet) unlist() {
 	if len(s.subgroups) == 0 {
 		return
 	}
+	t.omissions = appendOmission(t.omissions, omissionOf(newest(s.subgroups), ErrExpired))
 	from, end := t.arrivalOf(s.subgroups[0].arrival), t.arrivalOf(newest(s.subgroups).arrival+1)
 	from += len(slices.DeleteFunc(t.arrivals[from:end], func(g *Group) bool { return g.sub != nil && g.sub.set == s }))
 	t.arrivals = cutRange(t.arrivals, from, end)

@@ -1,6 +1,7 @@
 package moq
 
 import (
+	"errors"
 	"math"
 	"slices"
 )
@@ -195,7 +196,7 @@ func (w *GroupWriter) locateLocked(o *Object, size uint64) (fresh bool, err erro
 		}
 		return true, nil
 	case uint64(ref.mark().size) != size || ref.in.sub.ID != stream.ID:
-		return false, ErrMalformed
+		return false, w.conflictWith(ref.in)
 	case ref.in.finished && w.g.finished:
 		stream.next = ref.in.objects[len(ref.in.objects)-1].ID + 1
 		w.deliveredLocked()
@@ -253,6 +254,9 @@ func (w *GroupWriter) openLocked(first uint64) error {
 	resumes := s.damaged && slices.ContainsFunc(s.subgroups, func(g *Group) bool { return g.sub.ID == h.ID && g.sub.First < first })
 	h.Partial, h.First = h.Partial || first > h.First || resumes, first
 	sub, err := s.openSubgroup(h)
+	if err == nil {
+		sub.sub.feed = w.feed
+	}
 	w.attachLocked(sub, 0)
 	return err
 }
@@ -295,6 +299,8 @@ func (w *GroupWriter) leaveSubgroupLocked(err error, lost bool) {
 	}
 	w.detachLocked()
 	switch {
+	case in == nil && !lost && !errors.Is(err, ErrDuplicate):
+		t.omitLocked(w.feed, g.Sequence, w.stream.Subgroup, err)
 	case in == nil || in.endedLocked() || in.sub.overtaken:
 	case in.sub.writers > 0:
 		in.sub.aborted = w.feed

@@ -10,6 +10,7 @@ type subgroup struct {
 
 	// Guarded by Track.mu:
 	writers   int
+	feed      *feed // that has opened it
 	reset     error // why it ended early; its whole objects stay in the index
 	aborted   *feed // has given it up while another feed could still deliver it
 	overtaken bool  // see resetLater
@@ -26,6 +27,11 @@ func (g *Group) storage() *Group {
 
 // endedLocked reports whether a subgroup takes no more objects.
 func (g *Group) endedLocked() bool { return g.finished || g.sub.reset != nil }
+
+// written reports whether a stream is still writing one of the subgroups. s can be nil.
+func (s *objectSet) written() bool {
+	return s != nil && slices.ContainsFunc(s.open, func(sub *Group) bool { return sub.sub.writers > 0 })
+}
 
 // hiddenSequence returns an empty sequence for objects that only the index knows.
 func (s *objectSet) hiddenSequence() *Group {

@@ -64,21 +64,23 @@ type Subscription struct {
 	// mu guards what follows, and is taken after t.mu. Methods that end in Locked need both.
 	mu              sync.Mutex
 	opts            SubscribeOptions
-	next            uint64    // next arrival to look at
-	passed          uint64    // whole groups among the arrivals before that
-	floor           uint64    // lowest group wanted; see floorLocked
-	first           bool      // it is a viewer who begins where the source does
-	lowest          uint64    // lowest group served; MaxUint64 before the first
-	above           uint64    // one past the highest group served
-	joined          uint64    // arrival number of the first group that came
-	inTime          bool      // see NextInTime
-	since           time.Time // when the first group after that arrived; see earlyLocked
-	promised        []*Group  // see notePromisedLocked
-	parked          []*Group  // above End or below an earlier floor, in order of arrival
-	recall          bool      // some of them may be wanted now
-	sweep           int       // length at which removed groups are dropped from parked
-	datagramsSeen   uint64    // datagrams already seen
-	datagramsMissed uint64    // see MissedDatagrams
+	next            uint64     // next arrival to look at
+	passed          uint64     // whole groups among the arrivals before that
+	floor           uint64     // lowest group wanted; see floorLocked
+	first           bool       // it is a viewer who begins where the source does
+	lowest          uint64     // lowest group served; MaxUint64 before the first
+	above           uint64     // one past the highest group served
+	joined          uint64     // arrival number of the first group that came
+	inTime          bool       // see NextInTime
+	since           time.Time  // when the first group after that arrived; see earlyLocked
+	promised        []*Group   // see notePromisedLocked
+	parked          []*Group   // above End or below an earlier floor, in order of arrival
+	recall          bool       // some of them may be wanted now
+	sweep           int        // length at which removed groups are dropped from parked
+	datagramsSeen   uint64     // datagrams already seen
+	datagramsMissed uint64     // see MissedDatagrams
+	missed          []omission // see NextMissed
+	lastMissed      Limit      // the group that it has returned last
 	closed          bool
 	skipped         Amount    // groups that expired, or were removed before their turn
 	below           time.Time // when the live edge was first seen below the start; see aheadLocked
@@ -105,6 +107,9 @@ func (t *Track) subscribeLocked(opts SubscribeOptions, wake func()) *Subscriptio
 	}
 	if t.unread { // as if it had subscribed earlier
 		s.joined = 0
+	}
+	if t.unread && s.objects && len(t.groups) > 0 { // a publisher may begin with datagrams as soon as it is asked
+		s.datagramsSeen -= uint64(len(t.datagrams.ring))
 	}
 	t.unread = false
 	t.audienceOf(s).add(s)
@@ -239,6 +244,7 @@ func (s *Subscription) nextLocked() (r GroupReader, ok bool) {
 // passLocked skips to arrival n. The groups in between have been removed.
 func (s *Subscription) passLocked(n uint64) {
 	if n > s.next {
+		s.missRemovedLocked(n)
 		passed := s.t.ordinalOf(n)
 		s.skipped.Groups += passed - s.passed
 		s.next, s.passed = n, passed
@@ -297,6 +303,7 @@ func (s *Subscription) serveLocked(g *Group) (r GroupReader, ok bool) {
 	if prompt := s.inTime && g.arrival >= s.joined && s.inOrder(g); !prompt && s.staleLocked(g) {
 		s.skipped.add(g)
 		s.notePromisedLocked(g)
+		s.missExpiredLocked(g)
 		return r, false
 	}
 	start := 0
@@ -313,6 +320,7 @@ func (s *Subscription) serveLocked(g *Group) (r GroupReader, ok bool) {
 	}
 	if !g.readableLocked() {
 		s.skipped.add(g)
+		s.missExpiredLocked(g)
 		return r, false
 	}
 	s.lowest, s.above = min(s.lowest, g.Sequence), max(s.above, g.Sequence+1)

@@ -50,6 +50,7 @@ type Track struct {
 	heldFrom map[uint64]int // holders from HoldFrom, by relay
 
 	properties *TrackProperties // nil for a track of plain frames
+	omissions  []omission       // see omission.go
 	request    groupRequest
 	reported   largestObject
 	layered    bool // it has had objects whose id may not be the index of their frame

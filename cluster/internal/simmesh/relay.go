@@ -278,7 +278,7 @@ func (r *Relay) linkTo(host string) (*Link, error) {
 
 // serve serves a peer or a client.
 func (r *Relay) serve(ctx context.Context, in *transport.Incoming) {
-	cfg := session.Config{Server: true, Setup: lite.Setup{Hop: r.id, Metrics: true, Objects: true, Tracks: true}, Limits: r.m.limits(), Log: r.log()}
+	cfg := session.Config{Server: true, Setup: lite.Setup{Hop: r.id, Metrics: true, Objects: true, Ranges: true, Tracks: true}, Limits: r.m.limits(), Log: r.log()}
 	if r.m.shipped {
 		cfg.Setup.Probe = lite.ProbeReport
 	}

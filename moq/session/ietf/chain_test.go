@@ -23,12 +23,13 @@ import (
 
 // chain is a row of relays on a simulated network with real QUIC. Clients write and parse objects by hand.
 type chain struct {
-	t      *testing.T
-	net    *simlink.Network
-	cert   tls.Certificate
-	hosts  []*simlink.Host // the dialling end of each connection
-	relays []*side
-	scheme string // of new connections
+	t         *testing.T
+	net       *simlink.Network
+	cert      tls.Certificate
+	hosts     []*simlink.Host // the dialling end of each connection
+	relays    []*side
+	histories []*history // the publishers that answer FETCH
+	scheme    string     // of new connections
 }
 
 var (
@@ -57,6 +58,7 @@ func newChain(t *testing.T, seed uint64, links ...string) *chain {
 func (c *chain) addRelay() *side {
 	s := newSide(c.t, uint64(10+len(c.relays)))
 	s.conf.Setup.Metrics, s.conf.Setup.Objects = true, true
+	s.conf.Setup.Tracks, s.conf.Setup.Ranges = true, true
 	c.relays = append(c.relays, s)
 	return s
 }
@@ -149,32 +151,9 @@ func (c *chain) viewFrames() *moq.Subscription {
 
 // fetch returns the objects of a group from a relay, and whether the stream ended with FIN.
 func (c *chain) fetch(at *side, v moqt.Version, group, first uint64) (list []item, fin bool) {
-	s := c.speak(at, v)
-	s.ask(func(id uint64) moqt.Message {
-		only := moqt.Filter{Kind: moqt.FilterAbsolute, Start: moqt.Location{Group: group, Object: first}, EndGroup: moqt.Some(group)}
-		return moqt.Fetch{RequestID: id, Kind: moqt.FetchStandalone, Track: cameraTrack, Range: only}
-	})
-	pass(3 * time.Second)
-	for _, h := range s.unis {
-		b := h.said.Bytes()
-		_, n, err := moqt.ParseFetchHeader(b, v)
-		if err != nil {
-			continue // the setup
-		}
-		for objects, b := (moqt.FetchObjects{Version: v}), b[n:]; ; {
-			o, n, err := objects.Parse(b)
-			check(c.t, err)
-			if n == 0 || uint64(len(b)-n) < o.Size {
-				return list, h.fin.Load()
-			}
-			list = append(list, item{
-				group: o.Group, subgroup: o.Subgroup, id: o.Object, priority: o.Priority, datagram: o.Datagram,
-				properties: s.canonical(o.Properties), payload: string(b[n : n+int(o.Size)]),
-			})
-			b = b[n+int(o.Size):]
-		}
-	}
-	return nil, false
+	only := between(group, group)
+	only.Start.Object = first
+	return c.fetchRange(at, v, only, moqt.Params{}).fetchedObjects(moqt.Ascending)
 }
 
 // item is an object with all that a relay must preserve.

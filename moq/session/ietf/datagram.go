@@ -5,7 +5,6 @@ import (
 
 	"github.com/moqmesh/moqmesh/moq"
 	"github.com/moqmesh/moqmesh/moq/session/internal/ingress"
-	"github.com/moqmesh/moqmesh/moq/session/internal/peering"
 	"github.com/moqmesh/moqmesh/moq/wire/moqt"
 )
 
@@ -23,9 +22,7 @@ func (s *Session) receiveDatagrams(ctx context.Context) error {
 		if err != nil {
 			return undecodable(err)
 		}
-		if p, ok := s.aliases.get(m.Alias); !ok { // it has overtaken SUBSCRIBE_OK, or we have unsubscribed
-			s.peer.Counters().DatagramsLost.Add(1)
-		} else if err := p.judge(p.datagram(m)); peering.IsViolation(err) {
+		if err := s.takeDatagram(m); err != nil {
 			return err
 		}
 	}

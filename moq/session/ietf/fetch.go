@@ -1,10 +1,13 @@
 package ietf
 
 import (
+	"cmp"
 	"context"
 	"errors"
 
 	"github.com/moqmesh/moqmesh/moq"
+	"github.com/moqmesh/moqmesh/moq/session/internal/fetchrange"
+	"github.com/moqmesh/moqmesh/moq/session/internal/properties"
 	"github.com/moqmesh/moqmesh/moq/wire/moqt"
 )
 
@@ -26,21 +29,25 @@ func (s *Session) serveFetch(ctx context.Context, x exchange, m moqt.Fetch) erro
 	asked, revoke := context.WithCancel(asked)
 	defer revoke()
 	s.peer.Counters().Egress.Fetches.Add(1)
-	p := &fetchReply{s: s, id: x.id(), namespace: m.Track.Namespace, backward: m.Params.GroupOrder == moqt.Descending}
-	drop, err := s.locate(asked, m, p)
-	if err == nil {
-		defer drop()
-		path, _ := p.namespace.Path() // locate has checked it
-		defer s.peer.Reading(path, revoke)()
-		err = p.run(asked, func() error { return x.send(p.accepted(m)) })
+	p := s.newFetchReply(asked, x.id(), m.Params)
+	p.ready = func(a fetchrange.Answer) error { return x.send(s.fetchOK(x.id(), m, a, p.fetch.Frames)) }
+	var err error
+	switch {
+	case len(m.Params.Ranges) > 0:
+		err = errUnsupported
+	case m.Kind == moqt.FetchStandalone:
+		err = s.fetchStandalone(asked, m, p, revoke)
+	default:
+		err = s.fetchJoining(asked, m, p, revoke)
 	}
+	p.end(err)
 	switch {
 	case err == nil, p.stream != nil: // the stream already has the result
 		x.finish()
 	case asked.Err() != nil:
 		x.cancel()
 	default:
-		s.decline(x, moqt.ForFetch, err)
+		s.decline(x, moqt.ForFetch, withFetchError(err))
 	}
 	return nil
 }
@@ -48,86 +55,81 @@ func (s *Session) serveFetch(ctx context.Context, x exchange, m moqt.Fetch) erro
 // errNoSubscription: the subscription that a fetch refers to does not exist.
 var errNoSubscription = errors.New("no such subscription")
 
-// locate finds the track and the requested range.
-func (s *Session) locate(ctx context.Context, m moqt.Fetch, p *fetchReply) (drop func(), err error) {
-	if len(m.Params.Ranges) > 0 {
-		return nil, errUnsupported
-	}
-	if m.Kind != moqt.FetchStandalone {
-		return func() {}, s.joined(ctx, m, p)
-	}
+// fetchStandalone sends a range of the track that the request names. revoke is called if the peer loses the right to it.
+func (s *Session) fetchStandalone(ctx context.Context, m moqt.Fetch, p *fetchReply, revoke func()) error {
 	b, suffix, err := s.find(ctx, m.Track.Namespace)
 	if err != nil {
-		return nil, err
+		return err
 	}
-	single := m.Range.Kind == moqt.FilterAbsolute && m.Range.EndGroup == moqt.Some(m.Range.Start.Group)
-	if p.t, drop, err = s.hold(ctx, b, moq.TrackKey{Suffix: suffix, Name: m.Track.Name}, !single); err != nil {
-		return nil, err
+	path, _ := m.Track.Namespace.Path() // find has checked it
+	defer s.peer.Reading(path, revoke)()
+	key, part := moq.TrackKey{Suffix: suffix, Name: m.Track.Name}, spanOf(m.Range)
+	single := part.from.Group == part.to.Group
+	if !relative(m.Range) && (single || !b.IsReplay()) {
+		p.reads(b)
+		p.fetch.From, p.fetch.To = part.locations()
+		return p.fetch.Serve(ctx, b, key)
 	}
-	info, err := s.infoOf(ctx, p.t)
+	t, drop, err := s.hold(ctx, b, key, true)
 	if err != nil {
-		drop()
-		return nil, err
+		return err
 	}
-	p.priority = 255 - info.Priority
-	if p.span, err = s.spanOf(m.Range, s.placeOf(p.t)); err != nil {
-		drop()
-		return nil, err
+	defer drop()
+	if _, err := s.infoOf(ctx, t); err != nil {
+		return err
 	}
-	return drop, nil
+	part, ok := before(m.Range, s.placeOf(t))
+	if !ok {
+		return errRange
+	}
+	return p.sendSpan(ctx, t, part)
 }
 
-// joined finds the subscription that a fetch refers to, and the range before it.
-func (s *Session) joined(ctx context.Context, m moqt.Fetch, p *fetchReply) error {
+// fetchJoining sends the range before the subscription that the request refers to.
+func (s *Session) fetchJoining(ctx context.Context, m moqt.Fetch, p *fetchReply, revoke func()) error {
 	u, ok := s.serving.find(ctx, m.Joining)
 	if !ok {
 		return errNoSubscription
 	}
+	path, _ := u.m.Track.Namespace.Path() // the subscription has checked it
+	defer s.peer.Reading(path, revoke)()
 	f := moqt.Filter{Kind: moqt.FilterAbsolute, Start: moqt.Location{Group: m.Group}}
 	if m.Kind == moqt.FetchRelativeJoining {
 		f = moqt.Filter{Kind: moqt.FilterRelative, Back: m.Group + 1}
 	}
-	p.t, p.namespace, p.priority = u.v.Track(), u.m.Track.Namespace, u.out.priority
-	if p.span, ok = before(f, u.at); !ok {
+	part, ok := before(f, u.joiningLocation(ctx))
+	if !ok {
 		return errRange
 	}
-	return nil
+	return p.sendSpan(ctx, u.v.Track(), part)
 }
 
-// spanOf returns the range of a standalone fetch in a track that has reached at. A single group
-// that is not here may be available elsewhere.
-func (s *Session) spanOf(f moqt.Filter, at place) (span, error) {
-	if f.Kind == moqt.FilterAbsolute && f.EndGroup.OK && (f.EndGroup.V == f.Start.Group || !at.OK) {
-		r := span{f.Start, moqt.End{Group: f.EndGroup.V, Object: f.EndObject}}
-		if live := at.OK && at.V.Group == r.to.Group; live && (!r.to.Object.OK || r.to.Object.V > at.V.Object) {
-			r.to.Object = moqt.Some(at.V.Object)
-		}
-		if r.empty() {
-			return r, errRange
-		}
-		return r, nil
+// fetchOK returns the answer to an accepted fetch. frames: the peer gets those in place of objects.
+func (s *Session) fetchOK(id uint64, m moqt.Fetch, a fetchrange.Answer, frames bool) moqt.FetchOK {
+	ok := moqt.FetchOK{RequestID: id, End: endAt(a.End), EndOfTrack: a.EndOfTrack}
+	if m.Params.IncludeProperties != moqt.Some(false) && !frames {
+		ok.Properties = properties.Decode([]byte(a.Properties.Encoded), s.v)
 	}
-	r, ok := before(f, at)
-	if !ok {
-		return r, errRange
-	}
-	return r, nil
-}
-
-// accepted returns the answer to an accepted fetch.
-func (p *fetchReply) accepted(m moqt.Fetch) moqt.FetchOK {
-	ok := moqt.FetchOK{RequestID: p.id, End: p.span.to}
-	if m.Params.IncludeProperties != moqt.Some(false) {
-		ok.Properties, _ = p.s.published(p.t)
-	}
-	if p.s.v <= moqt.Draft19 && !ok.End.Object.OK {
+	if s.v <= moqt.Draft19 && !ok.End.Object.OK && s.quirks().contiguous {
 		ok.End.Group++ // a range of whole groups ends at the start of the next group: the Rust client ignores any other form
 	}
-	if p.s.v == moqt.Draft14 {
-		ok.Params.GroupOrder = moqt.Ascending
-		if p.backward {
-			ok.Params.GroupOrder = moqt.Descending
-		}
+	if s.v == moqt.Draft14 {
+		ok.Params.GroupOrder = cmp.Or(m.Params.GroupOrder, moqt.Ascending)
 	}
 	return ok
+}
+
+// fetchErrors has the errors of package fetchrange that a request code stands for.
+var fetchErrors = [][2]error{
+	{fetchrange.ErrInvalid, errRange}, {fetchrange.ErrUnsupported, errUnsupported}, {fetchrange.ErrMandatory, errMandatory},
+}
+
+// withFetchError makes an error that is one of such a pair also the other.
+func withFetchError(err error) error {
+	for _, pair := range fetchErrors {
+		if errors.Is(err, pair[0]) || errors.Is(err, pair[1]) {
+			return errors.Join(err, pair[0], pair[1])
+		}
+	}
+	return err
 }

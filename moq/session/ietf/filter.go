@@ -2,6 +2,7 @@ package ietf
 
 import (
 	"github.com/moqmesh/moqmesh/moq"
+	"github.com/moqmesh/moqmesh/moq/session/internal/fetchrange"
 	"github.com/moqmesh/moqmesh/moq/wire/moqt"
 )
 
@@ -66,6 +67,35 @@ type span struct {
 	to   moqt.End
 }
 
+// spanOf returns the range of a filter that is not relative.
+func spanOf(f moqt.Filter) span {
+	s := span{from: f.Start, to: moqt.End{Group: fetchrange.Last}}
+	if f.EndGroup.OK {
+		s.to = moqt.End{Group: f.EndGroup.V, Object: f.EndObject}
+	}
+	return s
+}
+
+func (s span) locations() (from, to fetchrange.Location) {
+	return fetchrange.Location{Group: s.from.Group, ID: s.from.Object}, locationOf(s.to)
+}
+
+// locationOf returns the last object that a range with this end can have.
+func locationOf(e moqt.End) fetchrange.Location {
+	if !e.Object.OK {
+		return fetchrange.Location{Group: e.Group, ID: fetchrange.Last}
+	}
+	return fetchrange.Location{Group: e.Group, ID: e.Object.V}
+}
+
+// endAt is the reverse.
+func endAt(l fetchrange.Location) moqt.End {
+	if l.ID == fetchrange.Last {
+		return moqt.End{Group: l.Group}
+	}
+	return moqt.End{Group: l.Group, Object: moqt.Some(l.ID)}
+}
+
 // before returns the past range that a filter selects, up to the start of a subscription; false if
 // there is none.
 func before(f moqt.Filter, at place) (span, bool) {
@@ -77,8 +107,8 @@ func before(f moqt.Filter, at place) (span, bool) {
 		s.from.Group = back(at.V.Group, f.Back)
 	case moqt.FilterAbsolute:
 		s.from = f.Start
-		if f.EndGroup.OK && f.EndGroup.V < s.to.Group {
-			s.to = moqt.End{Group: f.EndGroup.V, Object: f.EndObject}
+		if asked := spanOf(f).to; locationOf(asked).Before(locationOf(s.to)) {
+			s.to = asked
 		}
 	}
 	return s, at.OK && !s.empty()

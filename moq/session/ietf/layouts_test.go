@@ -215,6 +215,7 @@ func tryLayout(t *testing.T, seed uint64) {
 		return l.intact(group) && (!lossy || !slices.ContainsFunc(sent, func(o item) bool { return o.group == group && o.datagram }))
 	}
 	if group := pick(r, l.groups...); sure(group) {
+		c.keep(p.speaker, sent)
 		c.checkFetch(down, group, sent)
 	}
 	p.tell(moqt.PublishDone{Status: moqt.DoneTrackEnded, Streams: moqt.Some(p.opened)})

@@ -92,6 +92,7 @@ func TestMustResetAFailedFill(t *testing.T) {
 		r.viewer.subscribe(moqt.Params{Filter: moqt.Some(moqt.Filter{Kind: moqt.FilterRelative}), Fill: &moqt.Fill{Filter: moqt.Some(between(2, 2))}})
 		_, stream := requestsTo[moqt.Fetch](r.publisher)
 		r.publisher.tellOn(stream+" <", moqt.RequestError{Code: moqt.InternalError})
+		time.Sleep(time.Second)
 		r.expectEnds("fin", "reset")
 	})
 }

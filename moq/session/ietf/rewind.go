@@ -29,42 +29,19 @@ func (s *Session) hold(ctx context.Context, b *moq.Broadcast, key moq.TrackKey, 
 	return feed.Track(), feed.Close, nil
 }
 
-// runReplay is run for several groups of a replay. It fetches those that are not here, a few ahead.
-func (p *fetchReply) runReplay(ctx context.Context, ready func() error) error {
-	cursor, last := rewind.Forward(p.t, p.span.from.Group, 255-p.priority), p.span.to.Group
-	if p.backward {
-		cursor, last = rewind.Backward(p.t, p.span.to.Group, 255-p.priority), p.span.from.Group
+// sendReplay sends several groups of a replay. It fetches those that are not here, a few ahead.
+func (p *fetchReply) sendReplay(ctx context.Context, t *moq.Track) error {
+	r := p.fetch.Request
+	cursor, last := rewind.Forward(t, r.From.Group, r.Priority), r.To.Group
+	if r.Backward {
+		cursor, last = rewind.Backward(t, r.To.Group, r.Priority), r.From.Group
 	}
 	defer cursor.Close()
-	for {
+	return p.fetch.ServeFrames(ctx, t, func() (*moq.Fetched, error) {
 		f, err := cursor.Next(ctx, last)
-		switch {
-		case f != nil:
-			err = p.sendFetched(ctx, f, ready)
-		case err == nil && p.stream == nil:
-			return errRange
-		case err == nil:
-			return p.stream.Close()
+		if f == nil {
+			return nil, err
 		}
-		if err != nil {
-			p.abandon()
-			return err
-		}
-	}
-}
-
-// sendFetched sends what is wanted of a whole group, and closes it.
-func (p *fetchReply) sendFetched(ctx context.Context, f *moq.Fetched, ready func() error) error {
-	f, err := rewind.From(ctx, p.t, f, p.first(f.Sequence()), 255-p.priority)
-	if err != nil {
-		return err
-	}
-	defer f.Close()
-	if p.stream == nil {
-		if err := p.begin(ctx, ready); err != nil {
-			return err
-		}
-	}
-	defer context.AfterFunc(ctx, p.abandon)()
-	return p.copy(ctx, f.Sequence(), frames{f})
+		return rewind.From(ctx, t, f, r.Within(f.Sequence(), f.Sequence()).From.ID, r.Priority)
+	})
 }

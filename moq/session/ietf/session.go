@@ -31,6 +31,8 @@ type Session struct {
 	pace    peering.Pace            // of the peer's advertisements
 	learnt  learnt                  // namespaces that the peer advertises
 
+	earlyDatagrams earlyDatagrams
+
 	firstIgnored sync.Once // see noteIgnored
 
 	reading    reading  // tracks that the peer reads

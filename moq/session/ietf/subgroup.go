@@ -82,6 +82,9 @@ func (p *pull) copySubgroup(in *incoming, h moqt.SubgroupHeader) (*moq.GroupWrit
 		return p.subgroups.Copy(h.Group, sub, &in.Reader, f, nil)
 	}
 	if err != nil {
+		if !peering.IsViolation(err) { // that ends the session
+			p.subgroups.Omit(h.Group, sub, p.s.modelError(err))
+		}
 		return nil, err
 	}
 	if h.SubgroupID == moqt.SubgroupOfObject {
@@ -114,7 +117,7 @@ func (p *pull) judge(err error) error {
 	switch {
 	case errors.Is(err, ingress.ErrTruncated):
 		return peering.Violated("%w", err)
-	case errors.Is(err, properties.ErrForbidden):
+	case errors.Is(err, properties.ErrForbidden), errors.Is(err, moq.ErrConflict):
 		p.w.Abort(moq.ErrMalformed)
 	}
 	return err

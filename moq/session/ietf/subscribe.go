@@ -2,6 +2,7 @@ package ietf
 
 import (
 	"context"
+	"errors"
 	"sync"
 	"sync/atomic"
 	"time"
@@ -9,6 +10,7 @@ import (
 	"github.com/moqmesh/moqmesh/moq"
 	"github.com/moqmesh/moqmesh/moq/session/core"
 	"github.com/moqmesh/moqmesh/moq/session/internal/egress"
+	"github.com/moqmesh/moqmesh/moq/session/internal/fetchrange"
 	"github.com/moqmesh/moqmesh/moq/session/internal/ingress"
 	"github.com/moqmesh/moqmesh/moq/wire/moqt"
 )
@@ -25,6 +27,8 @@ type subscription struct {
 	filling sync.WaitGroup          // sends past objects
 	revoke  context.CancelCauseFunc // ends the context of listen
 	filled  atomic.Uint64           // streams opened for that
+
+	forwarding forwarding
 }
 
 // serveSubscribe answers SUBSCRIBE until the subscription ends.
@@ -219,21 +223,19 @@ func (u *subscription) fill(ctx context.Context) {
 	if !ok {
 		return
 	}
-	p := &fetchReply{
-		s: u.s, id: u.x.id(), t: u.v.Track(), span: part, priority: u.out.priority,
-		backward: f.GroupOrder == moqt.Descending,
+	params := moqt.Params{GroupOrder: f.GroupOrder, FillTimeout: f.Timeout, Priority: u.m.Params.Priority}
+	merge(&params.Priority, f.Priority)
+	p := u.s.newFetchReply(ctx, u.x.id(), params)
+	p.ready = func(fetchrange.Answer) error {
+		u.filled.Add(1)
+		return nil
 	}
 	u.filling.Go(func() {
-		if f.Timeout.OK && f.Timeout.V > 0 {
-			var cancel context.CancelFunc
-			ctx, cancel = context.WithTimeout(ctx, f.Timeout.V)
-			defer cancel()
+		err := p.sendSpan(ctx, u.v.Track(), part)
+		if err != nil && p.stream == nil && !errors.Is(err, fetchrange.ErrInvalid) && ctx.Err() == nil {
+			p.fetch.Refuse(ctx) // only a stream that is reset after its header can report the failure
 		}
-		count := func() error { u.filled.Add(1); return nil }
-		if err := p.run(ctx, count); err != nil && err != errRange && p.stream == nil && ctx.Err() == nil && p.begin(ctx, count) == nil {
-			_ = p.flush() // only a stream that is reset after its header can report the failure
-			p.abandon()
-		}
+		p.end(err)
 	})
 }
 

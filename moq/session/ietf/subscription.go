@@ -69,20 +69,15 @@ func (u *subscription) update(m moqt.RequestUpdate) bool {
 	merge(&p.Priority, m.Params.Priority)
 	merge(&p.DeliveryTimeout, m.Params.DeliveryTimeout)
 	merge(&p.SubgroupDeliveryTimeout, m.Params.SubgroupDeliveryTimeout)
-	merge(&p.Forward, m.Params.Forward)
 	merge(&p.Filter, m.Params.Filter)
 	u.v.Update(u.options())
 	if next := m.Params.NewGroup; next.OK {
 		u.v.Track().RequestGroup(next.V)
 	}
-	if forwards(*p) {
-		u.v.Resume()
-	} else {
-		u.v.Pause()
-	}
+	at := u.setForward(m.Params.Forward)
 	ok := u.s.updated(m)
-	if t := u.v.Track(); u.s.v >= moqt.Draft18 && u.s.takesObjects(t) {
-		ok.Params.Largest = u.s.shown(u.s.placeOf(t))
+	if u.s.v >= moqt.Draft18 && u.s.takesObjects(u.v.Track()) {
+		ok.Params.Largest = at
 	}
 	_ = u.x.send(ok) // follow notices the end of the request
 	return true

@@ -25,7 +25,7 @@ func (p *pull) take(ok moqt.SubscribeOK) error {
 	if !p.s.v.HasTrackProperties() {
 		ps = fromParams(ok.Params)
 	}
-	if id, found := ps.Mandatory(p.s.v); found {
+	if id, found := properties.Mandatory(ps, p.s.v); found {
 		return fmt.Errorf("the track needs property %#x: %w", id, errMandatory)
 	}
 	stored, err := properties.OfTrack(ps)

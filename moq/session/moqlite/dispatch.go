@@ -56,6 +56,7 @@ var requestClasses = map[lite.BidiStream]core.Class{
 	lite.StreamProbe:     core.ClassProbe,
 	lite.StreamGoaway:    core.ClassGoaway,
 	lite.StreamTrack:     core.ClassTrackInfo,
+	streamFetchRange:     core.ClassFetch,
 	streamToken:          core.ClassSession,
 }
 
@@ -100,7 +101,8 @@ func (s *Session) readRequest(q *request) (lite.BidiStream, error) {
 		q.publisher, err = s.v.Encoding().ReadVarint(q.r)
 	}
 	renewal := kind == streamToken && s.peer.Config.Authority != nil && s.v.HasSetup()
-	if err != nil || !kind.In(s.v) && !renewal {
+	ranged := kind == streamFetchRange && s.peer.Config.Setup.Ranges && s.v.HasSetup()
+	if err != nil || !kind.In(s.v) && !renewal && !ranged {
 		return kind, fmt.Errorf("stream type %d: %w", t, wire.ErrValue)
 	}
 	q.class = requestClasses[kind]
@@ -136,6 +138,8 @@ func (s *Session) serveRequest(ctx context.Context, kind lite.BidiStream, q *req
 		s.serveTrack(ctx, q)
 	case lite.StreamGoaway:
 		return s.takeGoaway(q)
+	case streamFetchRange:
+		s.serveRange(ctx, q)
 	case streamToken:
 		s.serveToken(ctx, q)
 	}

@@ -62,6 +62,7 @@ func (in *ingest) copySubgroup(sub *pull, h subgroupHeader) (*moq.GroupWriter, e
 		return sub.subgroups.Copy(h.group, h.Subgroup, &in.Reader, in, nil)
 	}
 	if err != nil {
+		sub.subgroups.Omit(h.group, h.Subgroup, egress.ModelError(err))
 		return nil, err
 	}
 	if first.Status == moq.StatusNormal && sub.subgroups.Begins(h.group, h.ID) {

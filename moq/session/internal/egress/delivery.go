@@ -63,7 +63,9 @@ type Delivery struct {
 
 	queued    bool                                 // guarded by Sender.mu
 	update    atomic.Pointer[moq.SubscribeOptions] // new options that were not applied yet
-	paused    atomic.Bool                          // no new groups, and datagrams are skipped
+	paused    atomic.Bool                          // see Pause
+	resume    atomic.Pointer[chan largest]         // ResumeLive waits for the answer
+	notices   atomic.Int32                         // open streams that report a missed subgroup
 	left      atomic.Bool                          // the peer has ended the subscription
 	flattened atomic.Bool                          // see Flattens
 	donec     chan struct{}                        // closed when the sender is done with it
@@ -131,16 +133,6 @@ func (v *Delivery) Update(opts moq.SubscribeOptions) {
 	v.changed()
 }
 
-// Pause stops sending new groups and datagrams until Resume is called. Groups already started
-// continue.
-func (v *Delivery) Pause() { v.paused.Store(true) }
-
-// Resume continues with groups that have not expired.
-func (v *Delivery) Resume() {
-	v.paused.Store(false)
-	v.changed()
-}
-
 // Leave ends the subscription on behalf of the peer.
 func (v *Delivery) Leave() {
 	v.left.Store(true)
@@ -174,6 +166,7 @@ func (v *Delivery) serve() (over bool) {
 		v.peer.Left()
 		return true
 	}
+	v.applyPause()
 	if n := len(v.open); n > 0 {
 		v.open = v.feed()
 		if len(v.open) < n || v.toRelay() && v.lead != v.open[n-1] { // the lead may have fallen too far behind
@@ -197,6 +190,9 @@ func (v *Delivery) Flattens() {
 }
 
 func (v *Delivery) sendDatagrams() {
+	if v.paused.Load() && !v.replay { // they follow the answer to the subscription, or ResumeLive skips them
+		return
+	}
 	for {
 		g, ok := v.sub.NextDatagram()
 		if !ok {
@@ -237,9 +233,10 @@ func (v *Delivery) conclude() (over bool) {
 			v.peer.Begins(first)
 		}
 	}
+	reporting := v.reportMissed()
 	at := Standing{
 		End: end, Known: known, Streams: v.streams,
-		Drained: complete && len(v.waiting) == 0, Open: len(v.open) > 0,
+		Drained: complete && len(v.waiting) == 0, Open: len(v.open) > 0 || reporting,
 		Reached: v.started && v.opts.End.Set && v.newest >= v.opts.End.V && len(v.waiting) == 0 && !v.sub.Awaits(),
 	}
 	over, retry := v.peer.Settle(at)

@@ -78,7 +78,7 @@ func (v *Delivery) sortWaiting() {
 		last := &v.waiting[len(v.waiting)-1]
 		switch full := len(v.waiting) >= maxWaiting; {
 		case last.Err() != nil || full && priorityOf(last) < v.layers.top:
-			skip(v.sender.counters.Load(), last.Rest())
+			v.skipWaiting(last)
 			v.waiting = v.waiting[:len(v.waiting)-1]
 			continue
 		case full:
@@ -123,8 +123,7 @@ func (v *Delivery) yieldTo(priority uint8) {
 		return g.subgroup && g.priority < priority && g.busy.Load() && g.still() >= yieldAfter
 	})
 	if i >= 0 {
-		reset(v.sender.counters.Load(), v.open[i].unread())
-		v.open[i].stream.Reset(core.StreamTooFarBehind)
+		v.giveUp(v.open[i], core.StreamTooFarBehind)
 		v.open = slices.Delete(v.open, i, i+1)
 	}
 }

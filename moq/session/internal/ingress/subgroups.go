@@ -2,6 +2,7 @@ package ingress
 
 import (
 	"context"
+	"errors"
 	"math"
 	"sync/atomic"
 	"time"
@@ -46,6 +47,13 @@ func (s *Subgroups) Copy(group uint64, h moq.Subgroup, in *Reader, f ObjectForma
 		s.fetchHead(group, h.First)
 	}
 	return w, CopyObjects(w, in, f, *first)
+}
+
+// Omit records that a stream has ended with err before its first object. If the session has ended, another route may bring it.
+func (s *Subgroups) Omit(group uint64, h moq.Subgroup, err error) {
+	if !errors.Is(err, moq.ErrClosed) {
+		s.Track.Omit(group, h, err)
+	}
 }
 
 // fetchHead completes the group in which the subscription starts, so that readers of frames need not wait for the next.

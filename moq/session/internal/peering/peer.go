@@ -19,6 +19,7 @@ import (
 	"github.com/moqmesh/moqmesh/moq"
 	"github.com/moqmesh/moqmesh/moq/session/core"
 	"github.com/moqmesh/moqmesh/moq/session/internal/egress"
+	"github.com/moqmesh/moqmesh/moq/session/internal/fetchrange"
 	"github.com/moqmesh/moqmesh/moq/session/internal/ingress"
 	"github.com/moqmesh/moqmesh/moq/wire"
 )
@@ -42,6 +43,8 @@ type Peer struct {
 	Streams  *Streams
 	Requests core.Slots // of the peer
 	Watches  core.Slots // announce requests among them
+
+	Ranges fetchrange.Window // of the ranges that we fetch from the peer
 
 	Viewed  Broadcasts // that the peer reads
 	Pulled  Broadcasts // of the peer's that we read

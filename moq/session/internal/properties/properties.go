@@ -51,7 +51,7 @@ func Read(o *moq.Object, block []byte, v moqt.Version, stamped bool) (t Time, er
 	}
 	t.Timescale, _ = Number(ps, moqt.PropertyTimescale, v)
 	o.Gap, _ = Number(ps, moqt.PropertyObjectGap, v)
-	if _, mandatory := ps.Mandatory(v); mandatory || o.Gap > o.ID {
+	if _, mandatory := Mandatory(ps, v); mandatory || o.Gap > o.ID {
 		return t, ErrForbidden
 	}
 	if v >= Stored {
@@ -96,6 +96,24 @@ func Number(ps moqt.Properties, id uint64, v moqt.Version) (n uint64, ok bool) {
 		}
 	}
 	return n, ok
+}
+
+// Mandatory returns a mandatory track property, which can also be among the immutable ones.
+func Mandatory(ps moqt.Properties, v moqt.Version) (id uint64, ok bool) {
+	if id, ok = ps.Mandatory(v); ok {
+		return id, true
+	}
+	for _, p := range ps {
+		if p.ID != moqt.PropertyImmutable {
+			continue
+		}
+		var scratch [4]moqt.Property
+		inner, err := parse(scratch[:0], p.Bytes, v)
+		if id, ok = inner.Mandatory(v); ok && err == nil { // like Number, it ignores the encoding of another draft
+			return id, true
+		}
+	}
+	return 0, false
 }
 
 // Encode returns the properties of an object for draft v, in scratch if they have to be converted. A nil object stands

@@ -1,0 +1,70 @@
+package moq
+
+// HoldLive is Hold for a track that this process publishes or receives now. For any other it returns nil, and does not
+// ask the source.
+func (b *Broadcast) HoldLive(key TrackKey) *Track {
+	b.mu.Lock()
+	defer b.mu.Unlock()
+	t := b.tracks[key]
+	if t == nil {
+		return nil
+	}
+	t.mu.Lock()
+	defer t.mu.Unlock()
+	received := t.answeredLocked() && t.err == nil && !t.complete && (len(t.groups) > 0 || t.readersLocked() > 0)
+	if b.sourced && !received {
+		return nil
+	}
+	t.holders++
+	t.updateDemandLocked()
+	return t
+}
+
+// Sources returns the sources that may have a track, in the order in which to ask them.
+func (b *Broadcast) Sources() []Source {
+	first := b.supply()
+	if first == nil {
+		return nil
+	}
+	list := []Source{first}
+	if b.others != nil {
+		list = append(list, b.others()...)
+	}
+	return list
+}
+
+// Source returns the source to fetch from, which is nil while no route leads to it. local: this process publishes the
+// track, so a group that is not here does not exist.
+func (t *Track) Source() (s Source, local bool) { return t.supply(), !t.b.sourced }
+
+// Has reports whether a group is in the track, or has been fetched whole.
+func (t *Track) Has(sequence uint64) bool {
+	t.mu.Lock()
+	defer t.mu.Unlock()
+	f := t.fetched[sequence]
+	return t.findLocked(sequence) != nil || f != nil && f.g.finished && f.g.first == 0 && !f.growing
+}
+
+// Backfill returns a writer for a past group that has been fetched as a part of a range. The group has no readers and
+// does not count in the cache until [GroupWriter.Keep] is called, so the writer can simply be dropped. Do not flush it.
+func (t *Track) Backfill(sequence uint64) *GroupWriter {
+	return &GroupWriter{g: &Group{Sequence: sequence, track: t, backfill: true}}
+}
+
+// Keep completes a group from [Track.Backfill], and caches it for later fetches.
+func (w *GroupWriter) Keep() {
+	g, t := w.g, w.g.track
+	defer t.cache.enforce()
+	t.mu.Lock()
+	defer t.mu.Unlock()
+	growing := t.largestObjectLocked().group <= g.Sequence
+	if growing || w.left > 0 || t.err != nil || t.orphan || t.fetched[g.Sequence] != nil {
+		return
+	}
+	if t.fetched == nil {
+		t.fetched = make(map[uint64]*fetch)
+	}
+	t.fetched[g.Sequence] = &fetch{g: g}
+	g.finishLocked()
+	t.changedLocked(g, nil, false)
+}

@@ -1,0 +1,165 @@
+package fetchrange
+
+import (
+	"context"
+	"errors"
+	"time"
+
+	"github.com/moqmesh/moqmesh/internal/timing"
+	"github.com/moqmesh/moqmesh/moq"
+)
+
+// resetDelay is how long a fetch that fails waits after its last object. The reset that follows discards what has not
+// arrived, and without the stream's header a viewer cannot tell which fetch has failed.
+const resetDelay = 100 * time.Millisecond
+
+// Fetch is one request that is being answered. Set the exported fields, and call one of its methods once.
+type Fetch struct {
+	Request
+	Sink Sink
+	// Timeout is how long the source may take to answer.
+	Timeout time.Duration
+	// Frames: the viewer gets the frames of each group, numbered from 0, in place of its objects.
+	Frames bool
+
+	key      moq.TrackKey
+	track    *moq.Track // nil while the request only passes through
+	priority uint8      // from the publisher, for plain frames
+	accepted bool
+}
+
+// Serve answers a standalone FETCH. If the track is not live here, the request goes upstream without a subscription.
+func (f *Fetch) Serve(ctx context.Context, b *moq.Broadcast, key moq.TrackKey) error {
+	if f.To.Before(f.From) {
+		return ErrInvalid
+	}
+	f.key = key
+	t := b.HoldLive(key)
+	if t == nil {
+		err := f.forward(ctx, b)
+		// Some publishers answer no FETCH, but begin each subscription with their newest group.
+		unanswered := errors.Is(err, moq.ErrTimeout) && f.single() && !f.Limited
+		if f.accepted || !errors.Is(err, ErrUnsupported) && !unanswered {
+			return f.finish(ctx, err)
+		}
+		if t, err = b.Hold(key); err != nil {
+			return err
+		}
+	}
+	defer t.Drop()
+	return f.ServeHeld(ctx, t)
+}
+
+// forward passes the whole request to the first publisher that has the track.
+func (f *Fetch) forward(ctx context.Context, b *moq.Broadcast) error {
+	err := ErrUnsupported
+	for _, source := range b.Sources() {
+		err = f.pass(ctx, source, f.Request)
+		if lacks := errors.Is(err, moq.ErrNotFound) || errors.Is(err, moq.ErrUnroutable); f.accepted || !lacks {
+			break
+		}
+	}
+	return err
+}
+
+// ServeHeld is Serve for a track that the caller holds. It ends the range at the largest object.
+func (f *Fetch) ServeHeld(ctx context.Context, t *moq.Track) error {
+	if err := f.describe(ctx, t); err != nil {
+		return err
+	}
+	group, id, known := t.LargestObject()
+	if f.Frames {
+		group, id, known = t.Largest()
+	}
+	switch {
+	case known && (!f.single() || f.To.Group == group): // a single later group may be available elsewhere
+		f.Request = f.upTo(Location{group, uint64(id)})
+	case !known && f.To.Group == Last:
+		return ErrInvalid
+	}
+	if f.To.Before(f.From) {
+		return ErrInvalid
+	}
+	err := f.sendRange(ctx)
+	if err == nil && !f.accepted && !known {
+		return ErrInvalid
+	}
+	return f.finish(ctx, err)
+}
+
+// ServeExactly answers a joining FETCH or a fill, whose range the subscription has determined.
+func (f *Fetch) ServeExactly(ctx context.Context, t *moq.Track) error {
+	if err := f.describe(ctx, t); err != nil {
+		return err
+	}
+	return f.finish(ctx, f.sendRange(ctx))
+}
+
+func (f *Fetch) describe(ctx context.Context, t *moq.Track) error {
+	f.track, f.key = t, t.Key()
+	return f.await(ctx, func(ctx context.Context) error {
+		info, err := t.Info(ctx)
+		f.priority = info.Priority
+		return err
+	})
+}
+
+// accept answers the request, unless that has been done. upstream is the source's answer, if there is one.
+func (f *Fetch) accept(upstream Answer) error {
+	if f.accepted {
+		return nil
+	}
+	f.accepted = true
+	if f.track == nil {
+		return f.Sink.Accept(upstream)
+	}
+	own := Answer{End: f.To}
+	own.Properties, _ = f.track.Properties()
+	return f.Sink.Accept(own)
+}
+
+// finish sends what is left of a fetch that ends with err, which can be nil.
+func (f *Fetch) finish(ctx context.Context, err error) error {
+	if err == nil {
+		if err := f.accept(Answer{}); err != nil { // the range is empty
+			return err
+		}
+		return f.Sink.Flush()
+	}
+	if f.accepted {
+		f.linger(ctx)
+	}
+	return err
+}
+
+// Refuse begins the answer to a fetch that has failed before its first object, so that the caller can reset it.
+func (f *Fetch) Refuse(ctx context.Context) {
+	if f.accept(Answer{}) == nil {
+		f.linger(ctx)
+	}
+}
+
+// linger gives what has been sent the time to arrive.
+func (f *Fetch) linger(ctx context.Context) {
+	if f.Sink.Flush() == nil {
+		_ = timing.Sleep(ctx, resetDelay) // the reset follows either way
+	}
+}
+
+// patience returns how long the next answer of the source may take.
+func (f *Fetch) patience() time.Duration {
+	if f.Limited {
+		return max(0, min(f.FillTimeout, f.Timeout))
+	}
+	return f.Timeout
+}
+
+// await calls wait with a context that ends when the source has taken too long.
+func (f *Fetch) await(ctx context.Context, wait func(context.Context) error) error {
+	ctx, cancel := context.WithTimeoutCause(ctx, f.patience(), moq.ErrTimeout)
+	defer cancel()
+	began := time.Now()
+	err := wait(ctx)
+	f.FillTimeout -= time.Since(began)
+	return err
+}
