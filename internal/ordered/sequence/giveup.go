@@ -36,7 +36,7 @@ func (q *Queue[T]) GiveUp(now time.Time, p Pressure[T]) (v Verdict[T]) {
 	}
 	if held := q.heldUntil(); now.Before(held) {
 		if p.Full || q.stale(p) {
-			held, q.holdingBack = now, 0
+			held, q.pressed = now, true
 		}
 		return Verdict[T]{Next: held}
 	}

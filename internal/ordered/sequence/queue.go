@@ -108,6 +108,7 @@ type Queue[T any] struct {
 	begun       bool          // a frame or a gap has been delivered
 	delivered   uint64        // the highest group of which a frame was delivered
 	holdingBack time.Duration // how long the first group waits for lower ones that nobody has named
+	pressed     bool          // the first group cannot wait any longer, whatever holdingBack says
 	startGroup  uint64        // see SkipFrames
 	startFrame  int
 	ended       bool // no more groups arrive unless they are fetched

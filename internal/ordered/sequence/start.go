@@ -52,7 +52,7 @@ func (q *Queue[T]) AwaitFirst(expected, others time.Duration) {
 
 // heldUntil returns when the first group stops waiting for lower ones.
 func (q *Queue[T]) heldUntil() time.Time {
-	if q.begun || q.ended || q.holdingBack == 0 || len(q.slots) == 0 {
+	if q.begun || q.ended || q.pressed || q.holdingBack == 0 || len(q.slots) == 0 {
 		return time.Time{}
 	}
 	return q.slots[0].since.Add(q.holdingBack)
