@@ -21,6 +21,7 @@ import (
 type playback struct {
 	frames []frame
 	beeps  []beep
+	marks  []mark
 	errors string
 }
 

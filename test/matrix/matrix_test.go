@@ -43,8 +43,11 @@ func play(t *testing.T, all []*broadcast, readers []reader) {
 	defer wait()
 	for _, b := range all {
 		run(strings.TrimSuffix(b.name, ".hang"), func(t *testing.T) {
-			run, wait := testproc.SideBySide(t, len(readers)+1)
+			run, wait := testproc.SideBySide(t, len(readers)+2)
 			run("send", b.send)
+			if b.way.marks {
+				run("live events", b.checkLiveMarks)
+			}
 			for _, r := range readers {
 				run(r.output+" in "+r.name, func(t *testing.T) { b.check(t, r) })
 			}
@@ -83,6 +86,9 @@ func (b *broadcast) check(t *testing.T, r reader) {
 		b.relaxForTranscoding(&d, r.output)
 	}
 	d.expect(t, got)
+	if b.way.marks && r.name == "ffmpeg" && (r.output == rewind || r.output == liveHLS || r.output == recordedHLS) {
+		expectMarks(t, got)
+	}
 }
 
 func (d demands) expect(t *testing.T, got []playback) {

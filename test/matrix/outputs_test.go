@@ -76,7 +76,12 @@ func readRewind(t *testing.T, b *broadcast) (all []playback) {
 	b.site.fetchJSON(t, testmedia.AwaitReplay(t, b.site.relay, b.name), timeline.Track, &line)
 	t.Logf("timeline: %+v", line)
 	for _, span := range line.Spans {
-		all = append(all, decodePackets(t, byTimestamps, b.site.readSpan(t, replay.Path(b.name, span.Run), span), b.way.webRTC))
+		path := replay.Path(b.name, span.Run)
+		p := decodePackets(t, byTimestamps, b.site.readSpan(t, path, span), b.way.webRTC)
+		if b.way.marks {
+			p.marks = b.site.replayedMarks(t, path)
+		}
+		all = append(all, p)
 	}
 	return all
 }
@@ -142,8 +147,9 @@ func (b *broadcast) recordedPlaylist(t *testing.T) string {
 	return folder + "index.m3u8"
 }
 
-// followHLS holds playlists to the rules of HLS until they end, and returns a file for each rendition.
-func followHLS(t *testing.T, index string) (files []string) {
+// followHLS holds playlists to the rules of HLS until they end, and returns a file for each rendition, and the calendar of the
+// last, which has video.
+func followHLS(t *testing.T, index string) (files []string, dates *calendar) {
 	ctx, cancel := context.WithTimeout(t.Context(), testproc.Timeout)
 	defer cancel()
 	var bodies sync.Map
@@ -160,10 +166,11 @@ func followHLS(t *testing.T, index string) (files []string) {
 		base, err := url.Parse(r.URL)
 		must(t, err)
 		var data []byte
-		add := func(uri string) {
+		load := func(uri string) []byte {
 			body, _ := bodies.Load(base.ResolveReference(&url.URL{Path: uri}).String())
-			data = append(data, body.([]byte)...)
+			return body.([]byte)
 		}
+		dates = &calendar{ranges: r.DateRanges}
 		var init string
 		for _, s := range r.Segments {
 			if s.Gap || strings.Contains(r.URL, "/"+step+"/") && s.Encoding() == "" { // the source would hide what the worker has lost
@@ -171,26 +178,27 @@ func followHLS(t *testing.T, index string) (files []string) {
 			}
 			if s.Map != init {
 				init = s.Map
-				add(init)
+				data = append(data, load(init)...)
 			}
-			add(s.URI)
+			data = append(data, load(s.URI)...)
+			dates.add(s, packetsOf(t, load(init), load(s.URI)))
 		}
 		files = append(files, filepath.Join(t.ArtifactDir(), fmt.Sprint(i, ".mp4")))
 		must(t, os.WriteFile(files[i], data, 0o600))
 	}
-	return files
+	return files, dates
 }
 
 // readLiveHLS decodes afterwards, so that a slow start of ffmpeg cannot cost the oldest segments.
 func readLiveHLS(t *testing.T, b *broadcast) []playback {
-	files := followHLS(t, b.livePlaylist(t))
-	return []playback{decode(t, byTimestamps, files[0], "-i", files[len(files)-1])}
+	files, dates := followHLS(t, b.livePlaylist(t))
+	return []playback{dates.mark(t, decode(t, byTimestamps, files[0], "-i", files[len(files)-1]))}
 }
 
 func readRecordedHLS(t *testing.T, b *broadcast) []playback {
 	index := b.recordedPlaylist(t)
-	followHLS(t, index)
-	return []playback{decode(t, byTimestamps, index)}
+	_, dates := followHLS(t, index)
+	return []playback{dates.mark(t, decode(t, byTimestamps, index))}
 }
 
 func readClip(t *testing.T, b *broadcast) (all []playback) {

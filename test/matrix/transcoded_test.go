@@ -98,11 +98,11 @@ func readTranscodedHLS(t *testing.T, b *broadcast) []playback {
 		want = append(want, "/aac/")
 	}
 	awaitIndex(t, b.livePlaylist(t), want...)
-	files := followHLS(t, b.playlist())
+	files, dates := followHLS(t, b.playlist())
 	video := files[len(files)-1]
 	p := decode(t, byTimestamps, files[0], "-i", video)
 	expectCaptions(t, video, p.frames)
-	return []playback{p}
+	return []playback{dates.mark(t, p)}
 }
 
 func readCaptionedRecording(t *testing.T, b *broadcast) []playback {
@@ -110,7 +110,7 @@ func readCaptionedRecording(t *testing.T, b *broadcast) []playback {
 	if _, body := get(t.Context(), index); !strings.Contains(string(body), declaredCaptions) || strings.Contains(string(body), "/"+step+"/") {
 		t.Errorf("want captions, and nothing transcoded:\n%s", body)
 	}
-	return []playback{decode(t, byTimestamps, index)}
+	return readRecordedHLS(t, b)
 }
 
 // readTranscodedLive records the worker's own broadcast.

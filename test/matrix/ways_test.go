@@ -3,12 +3,15 @@
 package matrix
 
 import (
+	"bytes"
 	"context"
 	"fmt"
 	"io"
 	"net"
 	"net/url"
+	"os"
 	"os/exec"
+	"path/filepath"
 	"testing"
 	"time"
 
@@ -29,14 +32,15 @@ type way struct {
 	send        func(*testing.T, *broadcast, take)
 	setting     string // the ingest's setting for this way; "" = no ingest is needed
 	rtp, webRTC bool
+	marks       bool // it has MPEG-TS, and so carries cues and tags
 	endsRun     bool // hanging up is a clean end, and not a lost connection
 }
 
 var ways = []way{
-	{name: "file", send: sendFile, endsRun: true},
-	{name: "pipe", send: sendPipe, endsRun: true},
+	{name: "file", send: sendFile, endsRun: true, marks: true},
+	{name: "pipe", send: sendPipe, endsRun: true, marks: true},
 	{name: "RTMP", send: sendRTMP, setting: "rtmp"},
-	{name: "SRT", send: sendSRT, setting: "srt", endsRun: true},
+	{name: "SRT", send: sendSRT, setting: "srt", endsRun: true, marks: true},
 	{name: "WHIP", send: sendWHIP, setting: "whip", rtp: true, webRTC: true},
 	{name: "RTSP", send: sendRTSP, setting: "pull", rtp: true},
 }
@@ -60,7 +64,14 @@ func publish(t *testing.T, b *broadcast, k take, input func(*exec.Cmd)) (wait fu
 }
 
 func sendFile(t *testing.T, b *broadcast, k take) {
-	wait := publish(t, b, k, func(cmd *exec.Cmd) { cmd.Args = append(cmd.Args, saveTS(t, k, false)) })
+	var file bytes.Buffer
+	write := muxMarked(t, &file, k)
+	for _, p := range k {
+		must(t, write(p))
+	}
+	path := filepath.Join(t.TempDir(), "media.ts")
+	must(t, os.WriteFile(path, file.Bytes(), 0o600))
+	wait := publish(t, b, k, func(cmd *exec.Cmd) { cmd.Args = append(cmd.Args, path) })
 	b.pace(t, k, func(packet) error { return nil }) // the publisher has its own pace; this notes how late it is
 	wait()
 }
@@ -69,7 +80,7 @@ func sendPipe(t *testing.T, b *broadcast, k take) {
 	out, in := testproc.Pipe(t)
 	wait := publish(t, b, k, func(cmd *exec.Cmd) { cmd.Stdin = out })
 	must(t, out.Close())
-	b.pace(t, k, muxTS(t, in, aac()))
+	b.pace(t, k, muxMarked(t, in, k))
 	must(t, in.Close())
 	wait()
 }
@@ -117,7 +128,7 @@ func sendSRT(t *testing.T, b *broadcast, k take) {
 	must(t, err)
 	defer func() { must(t, conn.Close()) }()
 	w := &countedWriter{Writer: conn}
-	b.pace(t, k, muxTS(t, w, aac()))
+	b.pace(t, k, muxMarked(t, w, k))
 	testproc.Eventually(t, "all packets are acknowledged", func() error {
 		var s srt.Statistics
 		if conn.Stats(&s); s.Accumulated.PktSentUnique < w.calls || s.Instantaneous.PktSendBuf > 0 {
