@@ -220,6 +220,7 @@ func add[I, O any](s *Server, api huma.API, c call, handle func(context.Context,
 		op.Responses["200"].Content[csvType] = &huma.MediaType{Schema: &huma.Schema{Type: "string"}}
 	}
 	if c.mesh != nil {
+		op.Responses["304"] = &huma.Response{Description: "The list has not changed"}
 		op.Responses["200"] = &huma.Response{Description: "OK", Content: map[string]*huma.MediaType{
 			"application/json": {Schema: &huma.Schema{Type: huma.TypeArray, Items: &huma.Schema{Type: huma.TypeString}}},
 			meshType:           {Schema: schemas.Schema(c.mesh, true, c.name)},

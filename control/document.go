@@ -26,7 +26,7 @@ var tags = []struct {
 	{"recordings", "Recordings, clips and archives", []string{"recordings", "archives"}},
 	{"webhooks", "The webhooks of accounts", []string{"webhooks"}},
 	{"usage", "Usage, costs and prices", []string{"usage", "costs", "prices"}},
-	{"fleet", "Relays, alerts and the audit trail", []string{"fleet", "members", "playback", "changes", "status", "health"}},
+	{"fleet", "Relays, alerts and changes", []string{"fleet", "members", "playback", "changes", "status", "health"}},
 	{agentsTag, "Calls that relays, their agents and services make", []string{"cluster"}},
 	{deliveriesTag, "The events that the API sends to webhooks", nil},
 }
@@ -82,7 +82,7 @@ func newDocument() *huma.OpenAPI {
 	doc := &huma.OpenAPI{
 		Info: &huma.Info{
 			Title: "moqmesh control API", Version: build.Read().Version,
-			Description: "Later releases add fields to responses, and values to fields. Ignore those that you do not know.",
+			Description: "Later releases add fields and values to responses. Ignore those that you do not know.",
 		},
 		Components: &huma.Components{SecuritySchemes: schemes, Schemas: schemas},
 		Webhooks:   deliveries(schemas),

@@ -51,11 +51,12 @@ func visit(doc object, at string, part any, seen map[string]bool, see func(at st
 
 // closedParts returns what in the responses and events of a document would make a generated client refuse an addition.
 func closedParts(doc object) (all []string) {
+	closing := []string{"enum", "const", "oneOf", "pattern", "minimum", "maximum", "maxLength", "maxItems"}
 	see := func(at string, v object) {
 		if v["type"] == "object" && (v["additionalProperties"] == nil || v["additionalProperties"] == false) {
 			all = append(all, at+": no other fields")
 		}
-		for _, keyword := range []string{"enum", "const", "oneOf", "pattern", "minimum", "maximum", "maxLength", "maxItems"} {
+		for _, keyword := range closing {
 			if v[keyword] != nil {
 				all = append(all, at+": "+keyword)
 			}

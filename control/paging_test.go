@@ -50,7 +50,8 @@ func TestEveryListHasPages(t *testing.T) {
 		i.call("POST", "/v1/tokens/viewer", key, `{"stream":"`+stream+`"}`).want(200)
 		i.joinWith(fmt.Sprintf(`{"region":"r%d"}`, n), fmt.Sprintf("m%d.example", n))
 		run := apitypes.RunSummary{ID: "rc_a", Broadcast: scope + "/cam", Run: "1", First: now(), Last: now()}
-		report := apitypes.ArchiveReport{Epoch: "e", Now: now(), Runs: []apitypes.ReportedRun{{RunSummary: run, Started: now()}}}
+		runs := []apitypes.ReportedRun{{RunSummary: run, Started: now()}}
+		report := apitypes.ArchiveReport{Epoch: "e", Now: now(), Runs: runs}
 		if _, err := i.s.store.Inventory().Report(t.Context(), now(), fmt.Sprint("a", n), report); err != nil {
 			t.Fatal(err)
 		}
@@ -68,9 +69,10 @@ func TestEveryListHasPages(t *testing.T) {
 		"list-archives":     {"/v1/archives?", "archives", "id"},
 	}
 	for name, l := range lists {
-		whole := i.listed(l.path, l.list, l.field, params.MaxPage, func(string) { t.Errorf("%s has a second page", name) })
+		whole := i.listed(l.path, l.list, l.field, params.MaxPage, func(string) { t.Errorf("%s has pages", name) })
 		for size := 1; size <= 3; size++ {
-			if got := i.listed(l.path, l.list, l.field, size, func(string) {}); len(got) < 3 || !slices.Equal(got, whole) {
+			got := i.listed(l.path, l.list, l.field, size, func(string) {})
+			if len(got) < 3 || !slices.Equal(got, whole) {
 				t.Errorf("%s in pages of %d: %v, want %v", name, size, got, whole)
 			}
 		}
@@ -147,7 +149,8 @@ func TestCallersWhoDoNotPage(t *testing.T) {
 	if len(first.Streams) != 1000 || first.Next != first.Streams[999].ID {
 		t.Fatalf("%d streams, and next is %q", len(first.Streams), first.Next)
 	}
-	if rest := read[page](i.call("GET", "/v1/streams?after="+first.Next, key, "")); len(rest.Streams) != 1 || rest.Next != "" {
+	rest := read[page](i.call("GET", "/v1/streams?after="+first.Next, key, ""))
+	if len(rest.Streams) != 1 || rest.Next != "" {
 		t.Errorf("then %+v", rest)
 	}
 }
@@ -182,7 +185,8 @@ func testStreamsByName(t *testing.T, i *instance) {
 			t.Errorf("%s: %v, want %s", query, got, want)
 		}
 	}
-	own := read[struct{ Streams []Stream }](i.call("GET", "/v1/streams?namespace=t%25&scope="+scope, stranger, "").want(200))
+	found := i.call("GET", "/v1/streams?namespace=t%25&scope="+scope, stranger, "").want(200)
+	own := read[struct{ Streams []Stream }](found)
 	if len(own.Streams) != 0 {
 		t.Errorf("another account finds %+v", own.Streams)
 	}

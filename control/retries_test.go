@@ -238,7 +238,8 @@ func TestKeyIsForOneRequestOfOneCaller(t *testing.T) {
 	}
 	i.attempt(c, "another").wantCode(409, codeExists)
 	i.attempt(creation{path: c.path, key: key, body: `{"namespace":"b"}`}, "k").wantCode(422, codeKeyReused)
-	i.attempt(creation{path: "/v1/webhooks", key: key, body: `{"url":"https://a.example"}`}, "k").wantCode(422, codeKeyReused)
+	webhook := creation{path: "/v1/webhooks", key: key, body: `{"url":"https://a.example"}`}
+	i.attempt(webhook, "k").wantCode(422, codeKeyReused)
 	i.attempt(creation{path: c.path, key: second, body: c.body}, "k").wantCode(422, codeKeyReused)
 	for _, wrong := range []string{"", `"open`, strings.Repeat("k", idempotency.MaxKey+1)} {
 		i.attempt(c, wrong).wantCode(400, codeInvalid)
@@ -298,7 +299,7 @@ func TestAnswerWithoutAPromiseIsKept(t *testing.T) {
 	race(t, db, map[string]creation{"cordon": c}, i)
 }
 
-// TestRetriedTokensWaitForAHandover: the wait for relays does not use up the time for saving the answer.
+// TestRetriedTokensWaitForAHandover: a call with a key gets no token before its stream opens either.
 func TestRetriedTokensWaitForAHandover(t *testing.T) {
 	testtool.Slow(t)
 	i := start(t, settings(t))

@@ -11,7 +11,8 @@ import (
 // oldPage is the size of a full page in releases up to 0.4.0, which send no next with accounts, streams and tokens.
 const oldPage = 1000
 
-// page reads one page of a list, whose entries are in a field. next is "" for the last. id returns the cursor of an entry.
+// page reads one page of a list, whose entries are in a field. next is "" for the last.
+// id returns the cursor of an entry.
 func page[T any](
 	ctx context.Context, a *Client, path string, q url.Values, field string, id func(T) string,
 ) (some []T, next string, doc []byte, err error) {
