@@ -70,6 +70,9 @@ func (p *fetchReply) Accept(a fetchrange.Answer) error {
 // creditWait is the time between attempts to open a stream.
 const creditWait = 20 * time.Millisecond
 
+// longRange is the number of groups beyond which a range yields to live tracks, and keeps to the session's bandwidth.
+const longRange = 8
+
 func (p *fetchReply) openStream(ctx context.Context) error {
 	stream, err := p.s.peer.Conn.OpenUniStream()
 	for errors.Is(err, core.ErrNoCredit) {
@@ -82,7 +85,7 @@ func (p *fetchReply) openStream(ctx context.Context) error {
 		return err
 	}
 	p.stream, p.out.To = stream, stream
-	if p.replay {
+	if p.replay || p.fetch.To.Group-p.fetch.From.Group >= longRange {
 		p.out.To = p.s.peer.Sender.Yielding(ctx, stream)
 	}
 	p.unwatch = context.AfterFunc(ctx, func() { stream.Reset(p.s.streamCode(moqt.StreamCancelled)) })

@@ -85,6 +85,34 @@ func TestRangeOfALiveTrackIsCached(t *testing.T) {
 	})
 }
 
+func TestGroupTooLargeForTheCacheIsFetched(t *testing.T) {
+	throughRelays(t, func(_ *testing.T, c *chain) {
+		var objects []item
+		for id := range uint64(9000) {
+			objects = append(objects, item{id: id, payload: "a"})
+		}
+		c.live(moqt.Draft22, append(objects, item{group: 1}))
+		c.fetchRange(c.last(), moqt.Draft22, between(0, 0), moqt.Params{}).expectFetched(0, objects)
+	})
+}
+
+func TestLongRangeKeepsToTheBandwidth(t *testing.T) {
+	throughRelays(t, func(t *testing.T, c *chain) {
+		objects := stepped(100, 1)
+		for i := range objects {
+			objects[i].payload = strings.Repeat("x", 10_000)
+		}
+		c.archive(moqt.Draft22, objects)
+		c.last().conf.Limits.Bandwidth = 800_000
+		viewer := c.fetchRange(c.last(), moqt.Draft22, between(0, 99), moqt.Params{})
+		if got, _ := viewer.fetchedObjects(0); len(got) > 40 {
+			t.Errorf("%d objects of 10 kB arrive in 3 s at 100 kB/s", len(got))
+		}
+		c.serve(12 * time.Second)
+		viewer.expectFetched(0, objects)
+	})
+}
+
 func TestIncompleteRangeHasNoFIN(t *testing.T) {
 	objects := stepped(20, 1)
 	for name, publish := range map[string]func(c *chain){

@@ -177,19 +177,29 @@ func (f *Fetch) sendGroup(ctx context.Context, group uint64) error {
 		return err
 	})
 	if err != nil {
-		return err
+		return f.bypassCache(ctx, r, err)
 	}
 	defer g.Close()
 	next, between, err := f.copy(ctx, r, g)
-	if errors.Is(err, moq.ErrExpired) && between { // a slow viewer continues at the source
-		source, _ := f.track.Source()
+	if between {
 		r.From.ID = next
-		if err = f.pass(ctx, source, r); !errors.Is(err, ErrUnsupported) {
-			return err
-		}
+		err = f.bypassCache(ctx, r, err)
 	}
 	if errors.Is(err, moq.ErrNotFound) || errors.Is(err, ErrInvalid) || errors.Is(err, ErrUnsupported) {
 		return ErrUnknown // the group has begun, so it exists
+	}
+	return err
+}
+
+// bypassCache requests the rest of a group from the source if err says that the cache cannot keep it: the group is too
+// large, or has expired before a slow viewer has read it. Otherwise it returns err, which can be nil.
+func (f *Fetch) bypassCache(ctx context.Context, rest Request, err error) error {
+	if !errors.Is(err, moq.ErrExpired) && !errors.Is(err, moq.ErrGroupTooLarge) {
+		return err
+	}
+	source, _ := f.track.Source()
+	if passed := f.pass(ctx, source, rest); !errors.Is(passed, ErrUnsupported) {
+		return passed
 	}
 	return err
 }
