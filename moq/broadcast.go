@@ -99,7 +99,7 @@ func (b *Broadcast) open(key TrackKey, use func(*Track)) error {
 	if w != nil {
 		twin = t.feeds.protect(second)
 	}
-	gathered := t.gatherLocked(b.publishers)
+	gathered := t.gatherLocked(b.publishers, nil)
 	t.mu.Unlock()
 	b.mu.Unlock()
 	openAll(gathered)

@@ -61,6 +61,10 @@ func (t *Track) fetchFromSource(sequence, frame uint64, priority uint8) (*Fetche
 // supply returns the source to fetch groups from, or nil.
 func (t *Track) supply() Source {
 	t.mu.Lock()
+	if t.feeds.shared {
+		defer t.mu.Unlock()
+		return t.sharedSupplyLocked()
+	}
 	if t.fromOtherLocked() && !t.feeds.empty() {
 		defer t.mu.Unlock()
 		return t.feeds.newest().source

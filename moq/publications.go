@@ -134,15 +134,17 @@ func (o *Origin) publicationsLocked(path string, n *name) (list []publication) {
 // publishersLocked groups the publications for a namespace by session if they are here, and otherwise by relay. nearest is
 // where the serving route leads. It is used for that relay, since only the serving route is monitored.
 func (o *Origin) publishersLocked(path string, n *name, nearest publisher) (list []publisher) {
+	index := make(map[publisherID]int)
 	for _, p := range o.publicationsLocked(path, n) {
 		next := publisher{source: p.source, peer: p.peer, relay: p.Relay, local: p.Relay == o.id}
-		if next.same(nearest) && nearest.source != nil {
+		if next.id() == nearest.id() && nearest.source != nil {
 			next.source = nearest.source
 		}
-		i := slices.IndexFunc(list, next.same)
-		if i < 0 {
+		i, listed := index[next.id()]
+		if !listed {
 			next.tracks = make(map[string]uint64)
 			i, list = len(list), append(list, next)
+			index[next.id()] = i
 		}
 		if p.OneTrack {
 			list[i].tracks[p.Track] = max(list[i].tracks[p.Track], p.Serial)
@@ -150,7 +152,7 @@ func (o *Origin) publishersLocked(path string, n *name, nearest publisher) (list
 			list[i].namespace = Limit{Set: true, V: max(list[i].namespace.V, p.Serial)}
 		}
 	}
-	if nearest.source != nil && !slices.ContainsFunc(list, nearest.same) {
+	if _, listed := index[nearest.id()]; !listed && nearest.source != nil {
 		// Its publications are about to come, or do not cross a link on the way.
 		nearest.namespace.Set = !nearest.local
 		list = append(list, nearest)

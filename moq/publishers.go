@@ -29,8 +29,17 @@ type publisher struct {
 	tracks    map[string]uint64
 }
 
-func (p publisher) same(o publisher) bool {
-	return p.relay == o.relay && (!p.local || p.peer == o.peer)
+// publisherID stays the same when the route changes.
+type publisherID struct {
+	relay uint64
+	peer  route.Peer // of a local one
+}
+
+func (p publisher) id() publisherID {
+	if p.local {
+		return publisherID{p.relay, p.peer}
+	}
+	return publisherID{relay: p.relay}
 }
 
 // offers reports whether p may have a track, and since when.
@@ -74,16 +83,23 @@ func (d departure) weight() int {
 // share sets the publishers of the broadcast.
 func (b *Broadcast) share(list []publisher) {
 	b.mu.Lock()
-	before := b.publishers
+	before := make(map[publisherID]publisher, len(b.publishers))
+	for _, p := range b.publishers {
+		before[p.id()] = p
+	}
 	b.publishers = list
+	changed := slices.DeleteFunc(slices.Clone(list), func(p publisher) bool {
+		old := before[p.id()]
+		return old.source == p.source && old.namespace == p.namespace && maps.Equal(old.tracks, p.tracks)
+	})
 	var opened []*TrackWriter
 	for _, t := range b.tracks {
 		t.mu.Lock()
-		opened = append(opened, t.gatherLocked(before)...)
+		opened = append(opened, t.gatherLocked(changed, before)...)
 		t.mu.Unlock()
 	}
-	for _, p := range list {
-		known := findPublisher(before, p)
+	for _, p := range changed {
+		known := before[p.id()]
 		for name, since := range p.tracks {
 			if !p.local && known.tracks[name] != since { // local ones are reported when they are described
 				b.listing.report(TrackKey{Name: name})
@@ -94,42 +110,40 @@ func (b *Broadcast) share(list []publisher) {
 	openAll(opened)
 }
 
-// findPublisher returns the entry of a list for the same publisher as p, or the zero value.
-func findPublisher(list []publisher, p publisher) publisher {
-	if i := slices.IndexFunc(list, p.same); i >= 0 {
-		return list[i]
-	}
-	return publisher{}
-}
-
 func openAll(writers []*TrackWriter) {
 	for _, w := range writers {
 		w.feed.source.Open(w)
 	}
 }
 
-// gatherLocked adds the feeds that are missing, and ends the track if there can be none. Publishers that did not offer the
-// track in the list before are newcomers. It needs Broadcast.mu too.
-func (t *Track) gatherLocked(before []publisher) (opened []*TrackWriter) {
+// gatherLocked adds the missing feeds from some publishers, and ends the track if there can be none. before is set if they
+// have just changed, to what they were. It needs Broadcast.mu too.
+func (t *Track) gatherLocked(some []publisher, before map[publisherID]publisher) (opened []*TrackWriter) {
 	s, list := &t.feeds, t.b.publishers
 	if t.err != nil || t.complete || t.fromOtherLocked() || !s.shared && len(list) < 2 {
 		return nil
 	}
-	s.share()
-	for _, p := range list {
+	if !s.shared {
+		s.share()
+		some = list
+	}
+	for _, p := range some {
 		since, offered := p.offers(t.key)
+		if !offered {
+			continue
+		}
 		id := feeder{p.source, p.relay}
 		present, rerouted := s.follow(p, since)
 		gone, tried := s.departed[id]
-		if present || !offered || tried && since <= gone.since || !t.wantsLocked(p.relay) {
+		if present || tried && since <= gone.since || !t.wantsLocked(p.relay) {
 			continue
 		}
 		delete(s.departed, id)
 		w := s.open(p.source, feedParallel)
 		f := w.feed
 		f.relay, f.local, f.offered = p.relay, p.local, since
-		earlier, known := findPublisher(before, p).offers(t.key)
-		newcomer := !rerouted && (!known || earlier < since)
+		earlier, known := before[p.id()].offers(t.key)
+		newcomer := before != nil && !rerouted && (!known || earlier < since)
 		if newcomer && (len(t.groups) > 0 || t.wanted.Start.Kind != StartAt) {
 			f.resume = &Start{Kind: StartFresh} // its groups may have other numbers
 		}
@@ -154,9 +168,6 @@ func (b *Broadcast) hasFeederLocked(id feeder, key TrackKey) bool {
 
 // share prepares the feeds for several publishers.
 func (s *feedSet) share() {
-	if s.shared {
-		return
-	}
 	s.shared, s.stranded, s.departed = true, false, make(map[feeder]departure)
 	s.end(feedDraining, feedSecond)
 	if f := s.in[feedJoining]; f != nil {

@@ -1,8 +1,14 @@
 package moq
 
+import (
+	"iter"
+	"slices"
+)
+
 // HoldLive is Hold for a track that this process publishes or receives now. For any other it returns nil, and does not
-// ask the source.
-func (b *Broadcast) HoldLive(key TrackKey) *Track {
+// ask the source. With a relay (see [SubscribeOptions.Relay]), a track with several publishers counts only if those at that
+// relay are here.
+func (b *Broadcast) HoldLive(key TrackKey, relay uint64) *Track {
 	b.mu.Lock()
 	defer b.mu.Unlock()
 	t := b.tracks[key]
@@ -12,6 +18,10 @@ func (b *Broadcast) HoldLive(key TrackKey) *Track {
 	t.mu.Lock()
 	defer t.mu.Unlock()
 	received := t.answeredLocked() && t.err == nil && !t.complete && (len(t.groups) > 0 || t.readersLocked() > 0)
+	if relay != 0 && t.feeds.shared {
+		here := func(f *feed) bool { return f.local && f.answered && f.relay == relay }
+		received = received && slices.ContainsFunc(t.feeds.all(), here)
+	}
 	if b.sourced && !received {
 		return nil
 	}
@@ -20,17 +30,32 @@ func (b *Broadcast) HoldLive(key TrackKey) *Track {
 	return t
 }
 
-// Sources returns the sources that may have a track, in the order in which to ask them.
-func (b *Broadcast) Sources() []Source {
-	first := b.supply()
-	if first == nil {
-		return nil
+// Sources yields the sources that may have a track, in the order in which to ask them, each with the relay to name in that
+// request. See [SubscribeOptions.Relay], also for the argument.
+func (b *Broadcast) Sources(key TrackKey, relay uint64) iter.Seq2[Source, uint64] {
+	b.mu.Lock()
+	first, list := b.source, slices.Clone(b.publishers)
+	b.mu.Unlock()
+	if len(list) > 1 {
+		list = slices.DeleteFunc(list, func(p publisher) bool {
+			_, offered := p.offers(key)
+			return !offered || relay != 0 && p.relay != relay
+		})
+	} else if list = nil; first != nil {
+		list = append(list, publisher{source: first})
+		if b.others != nil {
+			for _, other := range b.others() {
+				list = append(list, publisher{source: other})
+			}
+		}
 	}
-	list := []Source{first}
-	if b.others != nil {
-		list = append(list, b.others()...)
+	return func(yield func(Source, uint64) bool) {
+		for _, p := range list {
+			if !yield(p.source, p.relay) {
+				return
+			}
+		}
 	}
-	return list
 }
 
 // Source returns the source to fetch from, which is nil while no route leads to it. local: this process publishes the

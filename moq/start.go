@@ -128,7 +128,8 @@ func (w *TrackWriter) AwaitStart(named bool) {
 	t := w.t
 	t.mu.Lock()
 	defer t.mu.Unlock()
-	if len(t.groups) == 0 && w.feed.state != feedSecond {
+	stated := t.feeds.shared && t.start.named.Set // by another publisher, and this one may not have the track
+	if len(t.groups) == 0 && w.feed.state != feedSecond && !stated {
 		t.start = origins{due: true, known: !named}
 	}
 }

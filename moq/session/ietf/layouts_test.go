@@ -134,18 +134,22 @@ func (l *layout) play(p *sender) (sent []item) {
 	start := time.Now()
 	for _, s := range l.steps {
 		pass(s.at - time.Since(start))
-		switch {
-		case s.reset:
-			p.streamOf(s.item).stream.Reset(core.StreamCancelled)
-			continue
-		case s.last:
-			p.sendLast(s.item)
-		default:
-			p.send(s.item)
+		if s.sendBy(p); !s.reset {
+			sent = append(sent, s.item)
 		}
-		sent = append(sent, s.item)
 	}
 	return inOrder(sent)
+}
+
+func (s sending) sendBy(p *sender) {
+	switch {
+	case s.reset:
+		p.streamOf(s.item).stream.Reset(core.StreamCancelled)
+	case s.last:
+		p.sendLast(s.item)
+	default:
+		p.send(s.item)
+	}
 }
 
 // unreliable reports whether a lost packet may cost an object.
@@ -172,6 +176,11 @@ func TestRandomLayouts(t *testing.T) {
 	}
 	for seed := range seeds {
 		t.Run(fmt.Sprint(seed), func(t *testing.T) { synctest.Test(t, func(t *testing.T) { tryLayout(t, seed) }) })
+	}
+	for seed := range seeds / 2 {
+		t.Run(fmt.Sprint("second publisher ", seed), func(t *testing.T) {
+			synctest.Test(t, func(t *testing.T) { trySharedLayout(t, seed) })
+		})
 	}
 }
 

@@ -169,13 +169,19 @@ func (p *pull) settle(ctx context.Context, done moqt.PublishDone) error {
 	return p.s.keepMessage(done, fmt.Errorf("subscription ended: %s (%s): %w", done.Status, done.Reason, moq.ErrCancelled))
 }
 
+// datagramWait is for datagrams that came with PUBLISH_DONE. Nobody counts them, and another goroutine reads them.
+const datagramWait = 20 * time.Millisecond
+
 // awaitStreams waits for the streams that the peer has counted.
 func (p *pull) awaitStreams(ctx context.Context, done moqt.PublishDone) error {
 	rest := func(count, _ uint64) (missing bool, quiet time.Duration) {
 		if !done.Streams.OK || done.Streams.V == 0 { // some peers do not count them
 			return false, ingress.Grace
 		}
-		return count < done.Streams.V, 0
+		if p.w.Track().Extended() {
+			quiet = datagramWait
+		}
+		return count < done.Streams.V, quiet
 	}
 	return p.in.Settle(ctx, moq.DefaultTrackInfo.MaxAge, rest)
 }

@@ -2,11 +2,13 @@ package ietf_test
 
 import (
 	"fmt"
+	"math/rand/v2"
 	"slices"
 	"testing"
 	"testing/synctest"
 	"time"
 
+	"github.com/moqmesh/moqmesh/internal/test/testtool"
 	"github.com/moqmesh/moqmesh/moq"
 	"github.com/moqmesh/moqmesh/moq/session/core"
 	"github.com/moqmesh/moqmesh/moq/wire/moqt"
@@ -30,16 +32,7 @@ func eachPlacing(t *testing.T, f func(r row, first, second *side)) {
 	}
 }
 
-func newRow(t *testing.T) row {
-	c := newChain(t, 1)
-	c.last().conf.Setup.Tracks = true
-	for range 2 {
-		from := c.last()
-		c.addRelay().conf.Setup.Tracks = true
-		c.link(c.last(), from, defaultLink)
-	}
-	return row{c, moqt.Draft18}
-}
+func newRow(t *testing.T) row { return row{newChain(t, 1, defaultLink, defaultLink), moqt.Draft18} }
 
 func cameras(name string) moqt.Track { return moqt.Track{Namespace: cameraTrack.Namespace, Name: name} }
 
@@ -205,6 +198,19 @@ func TestAdvertisersShareANamespace(t *testing.T) {
 	})
 }
 
+// A FETCH finds the publisher that has the track, although nobody subscribes to it.
+func TestFetchInASharedNamespace(t *testing.T) {
+	eachPlacing(t, func(r row, first, second *side) {
+		past := []item{{group: 3, payload: "three"}, {group: 9, payload: "nine"}}
+		r.keep(r.advertiseAt(first, "").speaker, past)
+		r.offerAt(second, r.v, cameras("other"), nil)
+		for _, at := range r.relays {
+			all := moqt.Filter{Kind: moqt.FilterAbsolute, EndGroup: moqt.Some[uint64](9)}
+			r.fetchRange(at, r.v, all, moqt.Params{}).expectFetched(moqt.Ascending, past)
+		}
+	})
+}
+
 // A track in a namespace does not hide the others, whose publisher has advertised a prefix of it.
 func TestPublisherOfAPrefixSharesANamespace(t *testing.T) {
 	eachPlacing(t, func(r row, first, second *side) {
@@ -342,12 +348,67 @@ func TestSharedTrackSurvivesALostLink(t *testing.T) {
 	})
 }
 
+// In a mesh with cycles, publishers of three tracks come, move to other relays and go, while links are cut.
+func TestSharedNamespaceInRandomMeshes(t *testing.T) {
+	seeds := uint64(4)
+	if testtool.Long {
+		seeds = 200
+	}
+	for seed := range seeds {
+		t.Run(fmt.Sprint(seed), func(t *testing.T) { synctest.Test(t, func(t *testing.T) { tryMesh(t, seed) }) })
+	}
+}
+
+func tryMesh(t *testing.T, seed uint64) {
+	random := rand.New(rand.NewPCG(seed, 4))
+	r := newRow(t)
+	for range 2 {
+		from := pick(random, r.relays...)
+		r.link(r.addRelay(), from, defaultLink)
+	}
+	var spare []core.Conn
+	for range 3 {
+		order := random.Perm(len(r.relays))
+		spare = append(spare, r.link(r.relays[order[0]], r.relays[order[1]], defaultLink))
+	}
+	names := []string{"a", "b", "c"}
+	publishers, viewers := make([]*sender, len(names)), make([][]*receiver, len(names))
+	for i, name := range names {
+		publishers[i] = r.offerAt(pick(random, r.relays...), r.v, cameras(name), nil)
+		viewers[i] = r.askEverywhere(cameras(name))
+	}
+	want := make([][]string, len(names))
+	for group := range uint64(8) {
+		switch i := random.IntN(len(names)); {
+		case random.IntN(2) == 0:
+			old := publishers[i]
+			publishers[i] = r.offerAt(pick(random, r.relays...), r.v, cameras(names[i]), nil)
+			old.end(moqt.DoneGoingAway)
+		case len(spare) > 0:
+			spare[0].Close(core.CodeNoError, "")
+			spare = spare[1:]
+		}
+		for i, name := range names {
+			publishers[i].sendGroups(name, group)
+			want[i] = append(want[i], fmt.Sprint(name, group))
+		}
+		pass(pick(random, 0, time.Second))
+	}
+	pass(2 * time.Second)
+	for i := range names {
+		expect(viewers[i], false, want[i]...)
+		publishers[i].end(moqt.DoneTrackEnded)
+	}
+	r.expectNoReaders()
+}
+
 // An older relay sees one publisher, and gets all tracks from its neighbour.
 func TestSharedNamespaceBehindAnOlderRelay(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		r := newRow(t)
 		from := r.last()
-		r.addRelay().conf.Setup.Tracks = false
+		older := &r.addRelay().conf.Setup
+		older.Tracks, older.Ranges = false, false
 		r.link(r.last(), from, defaultLink)
 		audio := r.offerAt(r.relays[0], r.v, cameras("audio"), nil)
 		early := r.askEverywhere(cameras("audio"))
@@ -395,7 +456,9 @@ func TestTracksAreOfferedAtEveryRelay(t *testing.T) {
 			watchers = append(watchers, r.speak(at, r.v))
 		}
 		for _, s := range watchers {
-			s.ask(func(id uint64) moqt.Message { return moqt.SubscribeTracks{RequestID: id, Prefix: cameraTrack.Namespace} })
+			s.ask(func(id uint64) moqt.Message {
+				return moqt.SubscribeTracks{RequestID: id, Prefix: cameraTrack.Namespace}
+			})
 		}
 		pass(200 * time.Millisecond)
 		r.offerAt(second, r.v, cameras("video"), nil)
@@ -468,4 +531,51 @@ func TestRefusalsArriveAsSent(t *testing.T) {
 			})
 		})
 	}
+}
+
+func TestEndsArriveAsSent(t *testing.T) {
+	for _, want := range []moqt.DoneStatus{moqt.DoneGoingAway, moqt.DoneUnauthorized, moqt.DoneExpired, moqt.DoneExcessiveLoad} {
+		t.Run(want.String(), func(t *testing.T) {
+			synctest.Test(t, func(t *testing.T) {
+				r := newRow(t)
+				p := r.offerAt(r.relays[0], r.v, cameraTrack, nil)
+				viewers := r.askEverywhere(cameraTrack)
+				p.sendGroups("g", 0)
+				p.end(want)
+				pass(50 * time.Millisecond)
+				p.conn.Close(core.CodeNoError, "")
+				pass(2 * time.Second)
+				for i, v := range viewers {
+					if got := answerAs[moqt.PublishDone](v.speaker); got.Status != want || got.Reason != "bye" {
+						t.Errorf("viewer %d is told %+v", i, got)
+					}
+				}
+			})
+		})
+	}
+}
+
+func TestRendezvousInAKnownNamespace(t *testing.T) {
+	eachPlacing(t, func(r row, first, second *side) {
+		known := r.advertiseAt(first, "audio")
+		patience := moqt.Params{RendezvousTimeout: moqt.Some(6 * time.Second)}
+		video, text := r.askAt(r.last(), cameras("video"), patience), r.askAt(r.last(), cameras("text"), patience)
+		never := r.askAt(r.last(), cameras("never"), patience)
+		answerAll(known)
+		p := r.offerAt(second, r.v, cameras("video"), nil)
+		known.name = "text"
+		for range 4 {
+			answerAll(known)
+		}
+		p.sendGroups("v", 0)
+		known.sendGroups("t", 0)
+		expect([]*receiver{video}, false, "v0")
+		expect([]*receiver{text}, false, "t0")
+		for range 8 {
+			answerAll(known)
+		}
+		if m := answerAs[moqt.RequestError](never.speaker); m.Code != moqt.Timeout {
+			r.t.Errorf("a track that is never published is refused with %+v", m)
+		}
+	})
 }

@@ -47,7 +47,7 @@ func (s *Session) serveSubscribe(ctx context.Context, x exchange, m moqt.Subscri
 	peer := watchEnd(x)
 	asked, leave := u.listen(ctx, peer)
 	defer leave()
-	if err := u.begin(asked); err != nil {
+	if err := u.beginWithin(asked); err != nil {
 		if u.v != nil {
 			u.v.Leave()
 		}

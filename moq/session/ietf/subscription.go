@@ -38,7 +38,7 @@ func (u *subscription) done(left bool) moqt.PublishDone {
 	m := moqt.PublishDone{RequestID: u.x.id(), Status: moqt.DoneTrackEnded, Reason: "track ended"}
 	switch {
 	case u.out.err != nil:
-		m.Status, m.Reason = doneStatus(u.out.err), u.out.err.Error()
+		m = failedDone(u.x.id(), u.out.err)
 	case u.out.ranged():
 		m.Reason = "range ended"
 		if u.s.v <= moqt.Draft19 {

@@ -30,7 +30,7 @@ func (m rangeRequest) append(b []byte, enc wire.Encoding) []byte {
 	b = enc.AppendString(enc.AppendString(b, m.broadcast), m.track)
 	b = append(b, flags(m.Backward, m.Limited), m.Priority)
 	fill := uint64(min(max(m.FillTimeout, 0), longestFill).Milliseconds())
-	for _, n := range [...]uint64{m.From.Group, m.From.ID, m.To.Group, m.To.ID, fill} {
+	for _, n := range [...]uint64{m.From.Group, m.From.ID, m.To.Group, m.To.ID, fill, m.Relay} {
 		b = enc.AppendVarint(b, n)
 	}
 	return enc.PrefixLength(b, start)
@@ -45,6 +45,7 @@ func decodeRangeRequest(body []byte, enc wire.Encoding) (m rangeRequest, err err
 		*n = min(r.Varint(), fetchrange.Last)
 	}
 	m.FillTimeout = time.Duration(min(r.Varint(), uint64(longestFill.Milliseconds()))) * time.Millisecond
+	m.Relay = min(r.Varint(), wire.MaxVarint)
 	return m, r.Close()
 }
 

@@ -34,6 +34,8 @@ type Request struct {
 	// FillTimeout is how long the fetch may wait for the source in all, if Limited.
 	FillTimeout time.Duration
 	Limited     bool
+	// Relay is for requests between relays, see [moq.SubscribeOptions].
+	Relay uint64
 }
 
 func (r Request) includes(l Location) bool { return !l.Before(r.From) && !r.To.Before(l) }

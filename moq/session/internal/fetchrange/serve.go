@@ -34,7 +34,7 @@ func (f *Fetch) Serve(ctx context.Context, b *moq.Broadcast, key moq.TrackKey) e
 		return ErrInvalid
 	}
 	f.key = key
-	t := b.HoldLive(key)
+	t := b.HoldLive(key, f.Relay)
 	if t == nil {
 		err := f.forward(ctx, b)
 		// Some publishers answer no FETCH, but begin each subscription with their newest group.
@@ -47,14 +47,17 @@ func (f *Fetch) Serve(ctx context.Context, b *moq.Broadcast, key moq.TrackKey) e
 		}
 	}
 	defer t.Drop()
+	f.Relay = 0 // the track chooses among its publishers
 	return f.ServeHeld(ctx, t)
 }
 
 // forward passes the whole request to the first publisher that has the track.
 func (f *Fetch) forward(ctx context.Context, b *moq.Broadcast) error {
 	err := ErrUnsupported
-	for _, source := range b.Sources() {
-		err = f.pass(ctx, source, f.Request)
+	for source, relay := range b.Sources(f.key, f.Relay) {
+		r := f.Request
+		r.Relay = relay
+		err = f.pass(ctx, source, r)
 		if lacks := errors.Is(err, moq.ErrNotFound) || errors.Is(err, moq.ErrUnroutable); f.accepted || !lacks {
 			break
 		}
