@@ -40,6 +40,9 @@ func (c *pull) readAnswers() error {
 			if !ended {
 				return fmt.Errorf("subscription ended without an end: %w", moq.ErrMalformed)
 			}
+			if !c.countsStreams() {
+				c.in.MayHaveSkipped()
+			}
 			return nil
 		}
 		if err != nil {
@@ -51,6 +54,13 @@ func (c *pull) readAnswers() error {
 			return err
 		}
 	}
+}
+
+// countsStreams reports whether the peer says how many streams it has sent. Otherwise it only names a range of groups.
+func (c *pull) countsStreams() bool {
+	c.mu.Lock()
+	defer c.mu.Unlock()
+	return c.s.v >= lite.V07WIP || c.exact
 }
 
 // answered handles an answer.

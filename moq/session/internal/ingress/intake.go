@@ -24,6 +24,7 @@ type Intake[S comparable] struct {
 	open    map[S]struct{} // streams being read
 	closed  bool           // the track has no readers any more
 	cut     bool           // a group broke off because the session ended
+	skips   bool           // see MayHaveSkipped
 	count   uint64         // streams and datagrams that arrived
 	lowest  uint64         // lowest group that arrived; MaxUint64 before the first
 	earlier bool           // FetchEarlier has started
@@ -116,6 +117,17 @@ func GraceFor(rtt time.Duration) time.Duration {
 	return min(max(4*rtt, 100*time.Millisecond), Grace)
 }
 
+// skippedWait is how long nothing must have arrived until missing groups count as skipped. It is less than the 5 s for which
+// a publisher keeps its session open after the end of a track: without the session, the track would count as broken.
+const skippedWait = 3 * time.Second
+
+// MayHaveSkipped tells Settle that missing groups need not be on their way: the peer does not say which it has skipped.
+func (k *Intake[S]) MayHaveSkipped() {
+	k.mu.Lock()
+	defer k.mu.Unlock()
+	k.skips = true
+}
+
 // Settle waits for data in flight after the peer has ended the subscription. New streams may arrive
 // for the track's maximum age, but at least for Grace; open ones are read to their end. rest
 // reports whether announced data is missing, and how long nothing must have arrived to conclude
@@ -129,9 +141,12 @@ func (k *Intake[S]) Settle(ctx context.Context, maxAge time.Duration, rest func(
 	over := ctx.Done()
 	for waiting, last := true, time.Now(); ; {
 		k.mu.Lock()
-		count, lowest, reading, cut := k.count, k.lowest, len(k.open) > 0, k.cut
+		count, lowest, reading, cut, skips := k.count, k.lowest, len(k.open) > 0, k.cut, k.skips
 		k.mu.Unlock()
 		missing, quiet := rest(count, lowest)
+		if missing && skips {
+			missing, quiet = time.Since(last) < skippedWait, skippedWait
+		}
 		quiet -= time.Since(last)
 		switch {
 		case reading || waiting && (missing || quiet > 0):
