@@ -23,8 +23,8 @@ const (
 	maxClosings   = 4096
 )
 
-// closings are the recent calls of CloseSessions. A session that was authorised just before one has no grant yet by which
-// the call could find it.
+// closings are the recent calls of CloseSessions. A session that was authorised just before one has no grant yet by
+// which the call could find it.
 type closings struct {
 	mu     sync.Mutex // guards recent, whose elements never change
 	recent []closing

@@ -40,8 +40,8 @@ export function subscribe(relay, broadcast, track, options = {}) {
   return reader;
 }
 
-/** Announces a broadcast at all the relays, and connects again to those that are lost. It resolves when the first session
- * is open, and throws if no relay can be reached.
+/** Announces a broadcast at all the relays, and connects again to those that are lost. It resolves when the first
+ * session is open, and throws if no relay can be reached.
  * @param {string | string[]} relays @param {string} name @param {ConnectOptions} [options] */
 export async function publish(relays, name, options = {}) {
   const publisher = new Publisher(urlsOf(relays), name, options);
@@ -96,7 +96,8 @@ export class Publisher {
    * more than 30 s, or the token was refused. */
   async close() {
     if (!this.#over.signal.aborted) {
-      const delivered = await this.#broadcast.drain(() => this.#sessions.size > 0 || this.#failure !== null, CLOSE_TIMEOUT);
+      const connected = () => this.#sessions.size > 0 || this.#failure !== null;
+      const delivered = await this.#broadcast.drain(connected, CLOSE_TIMEOUT);
       if (!delivered) this.#failure ??= new Error("not all messages were delivered");
       await this.#broadcast.close();
       this.#over.abort();

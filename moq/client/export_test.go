@@ -7,3 +7,6 @@ func (o Options) Over(dial transport.DialConfig) *Options {
 	o.dial, o.TLS = dial, dial.TLS
 	return &o
 }
+
+// DialConfig is what Over has set.
+func (o Options) DialConfig() transport.DialConfig { return o.dial }

@@ -15,12 +15,12 @@ import (
 var ErrIncomplete = errors.New("the end of the track is missing")
 
 // Subscribe connects to the relay at url and yields the frames of a track in order. It waits for the relay and the
-// broadcast, connects again when the session is lost, and continues after the last frame. [Frame.Gap] says what it had to
-// skip. It begins with the newest group, or with earlier ones if the relay sends them; see Backlog in [Options]. If a standby
-// replaces the publisher, it continues at the standby's newest group, with its numbers and timestamps.
+// broadcast, connects again when the session is lost, and continues after the last frame. [Frame.Gap] says what it had
+// to skip. It begins with the newest group, or with earlier ones if the relay sends them; see Backlog in [Options]. If
+// a standby replaces the publisher, it continues at the standby's newest group, with its numbers and timestamps.
 //
-// The loop ends when the track is complete, and after an error: that of ctx, [ErrIncomplete], or one that a retry would not
-// fix. Each call has a session of its own; a [Subscriber] shares one.
+// The loop ends when the track is complete, and after an error: that of ctx, [ErrIncomplete], or one that a retry would
+// not fix. Each call has a session of its own; a [Subscriber] shares one.
 func Subscribe(ctx context.Context, url, name, track string, opts *Options) iter.Seq2[Frame, error] {
 	return func(yield func(Frame, error) bool) {
 		s, err := Connect(ctx, url, opts, name)
@@ -40,9 +40,9 @@ type Subscriber struct {
 	opts       Options
 }
 
-// Connect connects to the relay at url. It waits for the relay, and connects again when the session is lost, until ctx ends
-// or [Subscriber.Close] is called. expect are broadcasts that will be read: name those that are hidden, and those for whose
-// lack it should move to another of [Options.Relays].
+// Connect connects to the relay at url. It waits for the relay, and connects again when the session is lost, until ctx
+// ends or [Subscriber.Close] is called. expect are broadcasts that will be read: name those that are hidden, and those
+// for whose lack it should move to another of [Options.Relays].
 func Connect(ctx context.Context, url string, opts *Options, expect ...string) (*Subscriber, error) {
 	s, cfg := new(Subscriber), Config{Role: lite.RoleSubscriber}
 	if opts != nil {

@@ -92,7 +92,8 @@ export class Order {
   }
 
   /** Registers a stream that brings a group from its first frame on. Returns null if the group is not needed.
-   * @param {number} now @param {number} sequence @param {{ close(): void }} stream is closed when the group is dropped */
+   * @param {number} now @param {number} sequence
+   * @param {{ close(): void }} stream is closed when the group is dropped */
   open(now, sequence, stream) {
     if (this.#sealed || sequence < this.#head) return null;
     const entry = this.#entry(sequence);
@@ -151,7 +152,7 @@ export class Order {
     for (const entry of this.#entries) abandon(entry);
   }
 
-  /** The lowest groups that are needed and that no stream is bringing, from one up to but excluding another; null = none.
+  /** The lowest groups that are needed and that no stream is bringing; to is not included. null = none.
    * expired: their timestamps are more than maxAge behind the newest (moq-lite, Expiration). */
   hole() {
     const from = this.needed, above = this.#entries[this.#search(from)];

@@ -34,8 +34,8 @@ const NOT_FOUND = 0x33;
  * @property {number} [priority] 0 to 255, higher is more urgent; default 128
  * @property {number} [maxBytes] how much may wait for the page before the oldest is dropped; default 16 MiB */
 
-/** Read it once with `for await`: each message comes once and in order, and its `gap` says what is missing before it. The
- * loop ends when the track is complete. To leave the loop is to unsubscribe. */
+/** Read it once with `for await`: each message comes once and in order, and its `gap` says what is missing before it.
+ * The loop ends when the track is complete. To leave the loop is to unsubscribe. */
 export class MessageReader {
   #target;
   #limits;
@@ -207,7 +207,8 @@ export class MessageReader {
         this.#announced = true;
         tell(live);
         if (!live) continue;
-        if (publisher !== "" && this.#publisher !== "" && publisher !== this.#publisher) this.#changePublisher(publisher);
+        const identified = publisher !== "" && this.#publisher !== "";
+        if (identified && publisher !== this.#publisher) this.#changePublisher(publisher);
         this.#publisher = publisher || this.#publisher;
         this.#pause.abort();
       }

@@ -23,11 +23,11 @@ const STABLE = 5000;
  * @property {string[]} [hashes] SHA-256 of the certificates to trust with WebTransport, in hex
  * @property {() => string | Promise<string>} [token] supplies the token for each new session, in place of the URL's */
 
-/** @typedef {ConnectOptions & { name: string, publish?: import("../broadcast.js").Broadcast, strict?: boolean }} Options
- *   those of connect, and the name of a broadcast that the sessions may use */
+/** @typedef {ConnectOptions & { name: string, publish?: import("../broadcast.js").Broadcast, strict?: boolean }}
+ *   Options those of connect, and the name of a broadcast that the sessions may use */
 
-/** Keeps a session with one of the relays open, trying them in turn, until the signal aborts. It throws if all relays in
- * a row refuse the token, with the name NotAllowedError.
+/** Keeps a session with one of the relays open, trying them in turn, until the signal aborts. It throws if all relays
+ * in a row refuse the token, with the name NotAllowedError.
  * @param {string[]} urls @param {Options} options @param {AbortSignal} signal
  * @param {{ opened: (session: Session) => void, unreachable: (error: unknown) => void }} events unreachable is called
  *   if no relay can be reached in the first round */
@@ -47,7 +47,9 @@ export async function keepSession(urls, options, signal, { opened, unreachable }
     } catch (err) {
       if (!reached && attempt === urls.length - 1) unreachable(err);
     }
-    if (refusals >= urls.length) throw Object.assign(new Error("the token does not allow this"), { name: "NotAllowedError" });
+    if (refusals >= urls.length) {
+      throw Object.assign(new Error("the token does not allow this"), { name: "NotAllowedError" });
+    }
     if (performance.now() - began >= STABLE) wait = FIRST_RETRY;
     if (!last) continue;
     await clock.sleep(Math.max(wait, retry) * (1 + clock.random() / 5), signal);
@@ -64,7 +66,8 @@ function connectInTime(url, options) {
       late = true;
       reject(new Error("timed out"));
     }, CONNECT_TIMEOUT);
-    connect(url, options).then((session) => (late ? session.close() : resolve(session)), reject).then(() => clearTimeout(timer));
+    const connected = (/** @type {Session} */ session) => (late ? session.close() : resolve(session));
+    connect(url, options).then(connected, reject).then(() => clearTimeout(timer));
   });
 }
 
