@@ -81,12 +81,12 @@ func (r *Relay) handshake(ctx context.Context, a sessions.Arrival, log *slog.Log
 		ctx, cancel = context.WithTimeout(ctx, d)
 		defer cancel()
 	}
-	setup := lite.Setup{Hop: r.origin.ID(), Metrics: true, Objects: true, Ranges: true, Tracks: true}
+	setup := lite.Setup{Hop: r.origin.ID(), Metrics: true, Objects: true}
 	if a.Request.Transport != "websocket" {
 		setup.Probe = lite.ProbeReport
 	}
 	return session.Open(ctx, a.Conn, a.ALPN, r.versions, session.Config{
-		Server: true, Located: a.Request.Transport == "webtransport", Setup: setup,
+		Server: true, Located: a.Request.Transport == "webtransport", Setup: setup, Tracks: true, Ranges: true,
 		Limits: clientLimits(r.cfg.Load()), Log: log, Counters: &r.sessions.Tiers.Get("").Counters,
 		Authority: &j.credential, Subscriptions: &j.account, OnJoin: j.account.OnJoin, IsLink: func() bool { return j.grant.Peer },
 	})

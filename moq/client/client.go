@@ -189,9 +189,9 @@ func dialWith(ctx context.Context, url, token string, cfg Config) (*Client, erro
 	c.Engine, err = session.Open(ctx, d.Conn, d.ALPN, cfg.Versions, session.Config{
 		Setup: lite.Setup{
 			Path: d.Path, Role: cfg.Role, Cost: cfg.Cost, Hop: cfg.Origin.ID(), Probe: lite.ProbeReport,
-			Metrics: cfg.Origin.IsRelay(), Objects: cfg.Origin.IsRelay(), Tracks: cfg.Origin.IsRelay(),
-			Ranges: cfg.Origin.IsRelay(),
+			Metrics: cfg.Origin.IsRelay(), Objects: cfg.Origin.IsRelay(),
 		},
+		Tracks: cfg.Origin.IsRelay(), Ranges: cfg.Origin.IsRelay(),
 		AssignedID: cfg.ServerID, LinkCost: cfg.LinkCost, Capacity: cfg.Capacity, Upstream: cfg.Upstream,
 		Limits: cfg.Limits, Counters: cfg.Counters, Log: cfg.Log, OnGoaway: cfg.OnGoaway, OnPayload: cfg.OnPayload, OnSent: cfg.OnSent,
 		RequiredPath: cfg.requiredPath,

@@ -55,8 +55,8 @@ func (r *Relay) dial(ctx context.Context, req cluster.Request) (cluster.Dialled,
 	s, err := session.Open(ctx, l.count(d.Conn, 0), d.ALPN, r.m.speaks, session.Config{
 		AssignedID: req.PeerID, LinkCost: req.LinkCost, Capacity: req.Capacity, Upstream: req.Upstream,
 		Limits:   r.m.limits(),
-		Setup:    lite.Setup{Path: d.Path, Cost: req.Declare, Hop: r.id, Metrics: true, Objects: true, Ranges: true, Tracks: true, Probe: lite.ProbeReport},
-		Counters: &l.ends[0].Counters, OnGoaway: req.OnGoaway,
+		Setup:    lite.Setup{Path: d.Path, Cost: req.Declare, Hop: r.id, Metrics: true, Objects: true, Probe: lite.ProbeReport},
+		Counters: &l.ends[0].Counters, OnGoaway: req.OnGoaway, Tracks: true, Ranges: true,
 	})
 	if err != nil {
 		d.Conn.Close(session.CodeInternal, "")

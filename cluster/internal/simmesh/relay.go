@@ -278,7 +278,8 @@ func (r *Relay) linkTo(host string) (*Link, error) {
 
 // serve serves a peer or a client.
 func (r *Relay) serve(ctx context.Context, in *transport.Incoming) {
-	cfg := session.Config{Server: true, Setup: lite.Setup{Hop: r.id, Metrics: true, Objects: true, Ranges: true, Tracks: true}, Limits: r.m.limits(), Log: r.log()}
+	cfg := session.Config{Server: true, Setup: lite.Setup{Hop: r.id, Metrics: true, Objects: true}, Limits: r.m.limits(), Log: r.log()}
+	cfg.Tracks, cfg.Ranges = true, true
 	if r.m.shipped {
 		cfg.Setup.Probe = lite.ProbeReport
 	}

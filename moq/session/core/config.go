@@ -23,6 +23,9 @@ type Config struct {
 	Legacy []lite.Version
 	// Setup is what we send in our SETUP.
 	Setup lite.Setup
+	// Tracks offers other relays to route by track, and to pass on the errors of publishers. Ranges offers to answer
+	// requests for a range of objects. On moq-lite both need Setup.Objects.
+	Tracks, Ranges bool
 	// RequiredPath is a path that a client has come to publish; nil = it names none. From moq-lite-05 on, a moqmesh relay
 	// closes the session as unauthorized if the grant does not allow it.
 	RequiredPath *string

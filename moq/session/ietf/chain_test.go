@@ -58,7 +58,7 @@ func newChain(t *testing.T, seed uint64, links ...string) *chain {
 func (c *chain) addRelay() *side {
 	s := newSide(c.t, uint64(10+len(c.relays)))
 	s.conf.Setup.Metrics, s.conf.Setup.Objects = true, true
-	s.conf.Setup.Tracks, s.conf.Setup.Ranges = true, true
+	s.conf.Tracks, s.conf.Ranges = true, true
 	c.relays = append(c.relays, s)
 	return s
 }

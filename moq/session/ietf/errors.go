@@ -126,7 +126,7 @@ func failedDone(id uint64, err error) moqt.PublishDone {
 
 // keepMessage adds the peer's message to the error that it means, if we are a relay, which passes it on.
 func (s *Session) keepMessage(m moqt.Message, means error) error {
-	if !s.peer.Config.Setup.Tracks {
+	if !s.peer.Config.Tracks {
 		return means
 	}
 	return peering.NewRefusal(m, means)

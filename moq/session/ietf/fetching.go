@@ -103,7 +103,7 @@ func (u *upstream) Window() *fetchrange.Window { return &u.s.peer.Ranges }
 // earlier releases leave groups out and still end with FIN.
 func (s *Session) answersRanges() bool {
 	q := s.quirks()
-	return !q.contiguous && !q.unfinished && (s.peerSetup.Implementation != implementation || s.peerSetup.Ranges)
+	return !q.contiguous && !q.unfinished && (s.peerSetup.Implementation != implementation || s.peerRanges)
 }
 
 func (u *upstream) newFetching(key moq.TrackKey, r fetchrange.Request) *fetching {

@@ -17,8 +17,8 @@ import (
 const implementation = "moqmesh"
 
 // Handshake exchanges setups in the draft that the transport negotiated. It ignores cfg.Version and
-// cfg.Legacy, and of cfg.Setup it uses the path, the hop id, the cost, Metrics and Ranges. The caller
-// limits the time with ctx. It closes conn if it fails.
+// cfg.Legacy, and of cfg.Setup it uses the path, the hop id, the cost and Metrics. The caller limits the
+// time with ctx. It closes conn if it fails.
 func Handshake(ctx context.Context, conn core.Conn, v moqt.Version, cfg core.Config) (*Session, error) {
 	s := &Session{v: v, d: moqt.Dialect{Version: v}}
 	s.peer.Init(conn, sendConn{conn, egress.HolderOf(conn), s}, cfg)
@@ -36,8 +36,7 @@ func (s *Session) setup() moqt.Setup {
 	m := moqt.Setup{
 		Server: s.peer.Config.Server, Implementation: implementation,
 		MaxRequestID: allRequests, Solicit: moqt.Some(true), Hidden: true, Metrics: s.peer.Config.Setup.Metrics,
-		Ranges: s.peer.Config.Setup.Ranges,
-		HopID:  moqt.Some(s.peer.Config.Setup.Hop), RelayHops: moqt.Some(s.peer.Config.Setup.Hop),
+		HopID: moqt.Some(s.peer.Config.Setup.Hop), RelayHops: moqt.Some(s.peer.Config.Setup.Hop),
 	}
 	if s.v == moqt.Draft14 {
 		m.Versions = []uint64{s.v.Code()}
@@ -101,5 +100,6 @@ func (s *Session) readSetup(r *bufio.Reader) (moqt.Setup, error) {
 	if !ok || s.v.HasControlStream() && setup.Server == s.peer.Config.Server {
 		return setup, peering.Violated("the session begins with %s and not with a setup", t.Name(s.v))
 	}
+	s.peerRanges = offersRanges(body, s.v)
 	return setup, nil
 }

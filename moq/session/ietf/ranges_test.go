@@ -198,7 +198,7 @@ func TestRangeBehindAnOlderRelay(t *testing.T) {
 			synctest.Test(t, func(t *testing.T) {
 				c := newChain(t, 1)
 				older := c.last()
-				older.conf.Setup.Ranges = false
+				older.conf.Ranges = false
 				c.link(c.addRelay(), older, alpn)
 				objects := stepped(12, 3)
 				_, p, _ := c.live(moqt.Draft22, objects)

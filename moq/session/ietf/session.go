@@ -19,6 +19,7 @@ type Session struct {
 
 	// Set by the handshake:
 	peerSetup   moqt.Setup
+	peerRanges  bool // see optionRanges
 	d           moqt.Dialect
 	requests    requests
 	early       []*incoming  // streams that arrived before the peer's SETUP

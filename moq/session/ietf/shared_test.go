@@ -407,7 +407,7 @@ func TestSharedNamespaceBehindAnOlderRelay(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		r := newRow(t)
 		from := r.last()
-		older := &r.addRelay().conf.Setup
+		older := &r.addRelay().conf
 		older.Tracks, older.Ranges = false, false
 		r.link(r.last(), from, defaultLink)
 		audio := r.offerAt(r.relays[0], r.v, cameras("audio"), nil)

@@ -30,7 +30,11 @@ func (s *Session) settleStreams(ctx context.Context) error {
 		return fmt.Errorf("open setup stream: %w", err)
 	}
 	setup.SetPriority(peering.ControlUrgency)
-	if _, err := setup.Write(s.encode(s.setup())); err != nil {
+	message := s.encode(s.setup())
+	if s.peer.Config.Ranges {
+		message = withRanges(message, s.v)
+	}
+	if _, err := setup.Write(message); err != nil {
 		return fmt.Errorf("send setup: %w", err)
 	}
 	t := &streams{s: s, setup: setup}

@@ -84,7 +84,7 @@ func (s *Session) readRequest(q *request) (lite.BidiStream, error) {
 	q.SetReadDeadline(time.Now().Add(s.peer.Limits.Request))
 	t, err := s.v.Encoding().ReadVarint(q.r)
 	kind := lite.BidiStream(t)
-	if extended, ok := trackRequests[kind]; ok && s.peer.Config.Setup.Tracks {
+	if extended, ok := trackRequests[kind]; ok && s.peer.Config.Tracks {
 		kind, q.tracks = extended, true
 		if q.relay, err = wire.QUIC.ReadVarint(q.r); err != nil {
 			return kind, fmt.Errorf("read request: %w", err)
@@ -101,7 +101,7 @@ func (s *Session) readRequest(q *request) (lite.BidiStream, error) {
 		q.publisher, err = s.v.Encoding().ReadVarint(q.r)
 	}
 	renewal := kind == streamToken && s.peer.Config.Authority != nil && s.v.HasSetup()
-	ranged := kind == streamFetchRange && s.peer.Config.Setup.Ranges && s.v.HasSetup()
+	ranged := kind == streamFetchRange && s.peer.Config.Ranges && s.v.HasSetup()
 	if err != nil || !kind.In(s.v) && !renewal && !ranged {
 		return kind, fmt.Errorf("stream type %d: %w", t, wire.ErrValue)
 	}

@@ -64,6 +64,7 @@ func (s *Session) sendSetup() error {
 		return err
 	}
 	extensions := setupExtensions{renews: s.peer.Config.Authority != nil, requiredPath: s.peer.Config.RequiredPath}
+	extensions.tracks, extensions.ranges = s.peer.Config.Tracks, s.peer.Config.Ranges
 	setup := extensions.addTo(s.peer.Config.Setup.Append(nil, s.v), s.v)
 	b := append(lite.StreamSetup.Append(nil, s.v), setup...)
 	s.peer.CountSent(core.ClassSession, len(b))

@@ -96,7 +96,7 @@ func (u *upstream) Window() *fetchrange.Window { return &u.s.peer.Ranges }
 // FetchRange implements [fetchrange.Source].
 func (u *upstream) FetchRange(ctx context.Context, key moq.TrackKey, r fetchrange.Request, to fetchrange.Sink) error {
 	s := u.s
-	if !s.carriesObjects() || !s.peer.Config.Setup.Ranges || !s.peerSetup.Ranges {
+	if !s.carriesObjects() || !s.peer.Config.Ranges || !s.peerExtensions.ranges {
 		return fetchrange.ErrUnsupported
 	}
 	m := rangeRequest{broadcast: u.broadcast(key), track: s.wireName(key.Name), Request: r}

@@ -9,6 +9,13 @@ import (
 // paramRequiredPath is our SETUP parameter for [core.Config.RequiredPath]; docs/reference/protocols.md has its format.
 const paramRequiredPath = 0x6d6d03
 
+// paramExtensions has a bit for each of our extensions for links. Package lite encodes the lower ones.
+const (
+	paramExtensions = 0x6d6d00
+	extensionTracks = 4
+	extensionRanges = 8
+)
+
 // pathNotGranted is the reason with which a server closes a session that may not publish its required path.
 const pathNotGranted = "path-not-granted"
 
@@ -16,10 +23,18 @@ const pathNotGranted = "path-not-granted"
 type setupExtensions struct {
 	renews       bool    // the server offers to renew tokens
 	requiredPath *string // that the client has come to publish; nil = it names none
+
+	tracks, ranges bool // see [core.Config]
 }
 
 // addTo adds the parameters to an encoded SETUP.
 func (x setupExtensions) addTo(setup []byte, v lite.Version) []byte {
+	if x.tracks {
+		setup = withExtension(setup, v, extensionTracks)
+	}
+	if x.ranges {
+		setup = withExtension(setup, v, extensionRanges)
+	}
 	if x.renews {
 		setup = withParam(setup, v, paramRenewal, "\x01")
 	}
@@ -39,11 +54,37 @@ func withParam(setup []byte, v lite.Version, id uint64, value string) []byte {
 	return enc.PrefixLength(b, 0)
 }
 
+// withExtension sets a bit in paramExtensions. It does nothing to a SETUP without that parameter, since these extensions
+// build on the one for objects.
+func withExtension(setup []byte, v lite.Version, bit uint64) []byte {
+	enc := v.Encoding()
+	framed := wire.NewReader(enc, setup)
+	params := wire.NewReader(enc, framed.Bytes(lite.MaxSetup))
+	count := params.Varint()
+	b := enc.AppendVarint(nil, count)
+	for range count {
+		id, value := params.Varint(), params.Bytes(lite.MaxSetup)
+		if id == paramExtensions {
+			value = enc.AppendVarint(nil, extensionBits(value, v)|bit)
+		}
+		b = enc.AppendBytes(enc.AppendVarint(b, id), value)
+	}
+	return enc.PrefixLength(b, 0)
+}
+
+func extensionBits(value []byte, v lite.Version) uint64 {
+	r := wire.NewReader(v.Encoding(), value)
+	return r.Varint()
+}
+
 // extensionsOf reads the parameters from the body of a valid SETUP. It ignores a required path that is not a path.
 func extensionsOf(body []byte, v lite.Version) (x setupExtensions) {
 	r := wire.NewReader(v.Encoding(), body)
 	for range r.Count(lite.MaxParams) {
 		switch id, value := r.Varint(), r.Bytes(lite.MaxSetup); id {
+		case paramExtensions:
+			bits := extensionBits(value, v)
+			x.tracks, x.ranges = bits&extensionTracks != 0, bits&extensionRanges != 0
 		case paramRenewal:
 			x.renews = string(value) == "\x01"
 		case paramRequiredPath:

@@ -39,7 +39,7 @@ var trackRequests = map[lite.BidiStream]lite.BidiStream{
 
 // routesTracks reports whether both sides have the extension.
 func (s *Session) routesTracks() bool {
-	return s.carriesObjects() && s.peer.Config.Setup.Tracks && s.peerSetup.Tracks
+	return s.carriesObjects() && s.peer.Config.Tracks && s.peerExtensions.tracks
 }
 
 // Below returns the source for a namespace below that of u.
@@ -100,7 +100,7 @@ func needsEscape(name string) bool {
 
 // wireName returns a track's name for a request.
 func (s *Session) wireName(name string) string {
-	if !s.peer.Config.Setup.Tracks || !needsEscape(name) {
+	if !s.peer.Config.Tracks || !needsEscape(name) {
 		return name
 	}
 	return escapedName + base64.RawURLEncoding.EncodeToString([]byte(name))
@@ -109,7 +109,7 @@ func (s *Session) wireName(name string) string {
 // trackName is the inverse of wireName.
 func (s *Session) trackName(said string) string {
 	encoded, escaped := strings.CutPrefix(said, escapedName)
-	if !escaped || !s.peer.Config.Setup.Tracks {
+	if !escaped || !s.peer.Config.Tracks {
 		return said
 	}
 	name, err := base64.RawURLEncoding.DecodeString(encoded)

@@ -39,7 +39,7 @@ func FuzzTrackName(f *testing.F) {
 	f.Add("\xff\x00")
 	f.Add(escapedName + "_wA")
 	s := new(Session)
-	s.peer.Config.Setup.Tracks = true
+	s.peer.Config.Tracks = true
 	f.Fuzz(func(t *testing.T, name string) {
 		if said := s.wireName(name); !utf8.ValidString(said) || s.trackName(said) != name {
 			t.Errorf("%q is sent as %q and read as %q", name, said, s.trackName(said))

@@ -18,8 +18,6 @@ const (
 	paramExtensions  = 0x6d6d00 // ours, with these bits:
 	extensionMetrics = 1
 	extensionObjects = 2
-	extensionTracks  = 4
-	extensionRanges  = 8
 )
 
 // Setup says what its sender is and can do, SETUP. Both sides send one on a
@@ -36,10 +34,6 @@ type Setup struct {
 	Metrics bool
 	// Objects says that the sender can carry the objects of MoQ Transport, another such extension.
 	Objects bool
-	// Tracks says that the sender routes them by track, and passes on the errors of their publishers. It needs Objects.
-	Tracks bool
-	// Ranges says that the sender answers requests for a range of such objects.
-	Ranges bool
 }
 
 func (m Setup) extensions() (bits uint64) {
@@ -48,12 +42,6 @@ func (m Setup) extensions() (bits uint64) {
 	}
 	if m.Objects {
 		bits |= extensionObjects
-	}
-	if m.Tracks {
-		bits |= extensionTracks
-	}
-	if m.Ranges {
-		bits |= extensionRanges
 	}
 	return bits
 }
@@ -161,9 +149,7 @@ func (m *Setup) set(id uint64, value []byte, v Version) error {
 		m.Hop = r.Varint()
 	case paramExtensions:
 		bits := r.Varint()
-		m.Ranges = bits&extensionRanges != 0
 		m.Metrics, m.Objects = bits&extensionMetrics != 0, bits&extensionObjects != 0
-		m.Tracks = bits&extensionTracks != 0
 	default:
 		return nil
 	}

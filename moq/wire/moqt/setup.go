@@ -24,7 +24,6 @@ const (
 	optionSolicit           = 0x40b5a
 	optionHidden            = 0x40b5c
 	optionMetrics           = 0x6d6d00 // ours
-	optionRanges            = 0x6d6d08 // ours
 )
 
 // Setup says what its sender is and can do: CLIENT_SETUP and SERVER_SETUP at
@@ -76,8 +75,6 @@ type Setup struct {
 	Hidden bool
 	// Metrics asks the receiver to send [Params].RouteMetrics, an extension of ours for relays; 17 and later.
 	Metrics bool
-	// Ranges says that the sender is one of our relays, and leaves nothing out of a FETCH that it ends with FIN.
-	Ranges bool
 	// NoneFirst begins with an option that means nothing, number 0. Peers that expect
 	// a count of options, which 17 dropped, then read that there are none, where they
 	// would otherwise fail. It is not decoded.
@@ -147,7 +144,6 @@ func (m Setup) appendOptions(b []byte, v Version) []byte {
 	w.optional(optionSolicit, Optional[uint64]{oneIf(m.Solicit.V), m.Solicit.OK})
 	w.positive(optionHidden, oneIf(m.Hidden))
 	w.positive(optionMetrics, oneIf(m.Metrics))
-	w.positive(optionRanges, oneIf(m.Ranges))
 	return w.b
 }
 
@@ -176,8 +172,7 @@ func oneIf(f bool) uint64 {
 // hasOption reports whether a setup option exists.
 func hasOption(id uint64, v Version) bool {
 	switch id {
-	case optionPath, optionToken, optionMaxTokenCache, optionAuthority, optionImplementation, optionSolicit, optionHidden,
-		optionRanges:
+	case optionPath, optionToken, optionMaxTokenCache, optionAuthority, optionImplementation, optionSolicit, optionHidden:
 		return true
 	case optionMaxRequestID:
 		return v.HasRequestCredit()
@@ -281,8 +276,6 @@ func (m *Setup) setOption(r *reader, id uint64) {
 		m.Solicit = Some(r.Varint() != 0)
 	case optionMetrics:
 		m.Metrics = r.Varint() != 0
-	case optionRanges:
-		m.Ranges = r.Varint() != 0
 	case optionHidden:
 		m.Hidden = r.Varint() != 0
 	}
