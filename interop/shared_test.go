@@ -48,8 +48,8 @@ func (k ticker) awaitMore(t *testing.T, what string, more int) {
 	})
 }
 
-// TestAiomoqtSharesANamespace: a publisher of another track joins at another relay, and then a second session takes over
-// the first track there.
+// TestAiomoqtSharesANamespace: a publisher of another track joins at another relay, and then a second session takes
+// over the first track there.
 //
 // It is not parallel: its Python processes fill the machine, and would starve the tests beside it.
 func TestAiomoqtSharesANamespace(t *testing.T) {

@@ -7,10 +7,9 @@ import (
 	"github.com/moqmesh/moqmesh/internal/route"
 )
 
-// A name that is not shared (see publishers.go) can have several publishers, too. The newest one serves, as it may be one that was restarted,
-// but it may announce the broadcast before all its tracks exist. Tracks that it lacks are requested
-// from the others. When nobody reads them any more, the next reader tries the newest publisher
-// again.
+// A name that is not shared (see publishers.go) can have several publishers, too. The newest one serves, as it may be
+// one that was restarted, but it may announce the broadcast before all its tracks exist. Tracks that it lacks are
+// requested from the others. When nobody reads them any more, the next reader tries the newest publisher again.
 
 // lacks reports whether err means that a publisher does not have a track. Some refuse without a
 // reason.

@@ -11,8 +11,8 @@ import (
 	"github.com/moqmesh/moqmesh/moq/wire"
 )
 
-// A shared namespace is one broadcast with several publishers, see [route.Publication]. This file tells the broadcast who
-// they are, and publishers.go feeds its tracks from them.
+// A shared namespace is one broadcast with several publishers, see [route.Publication]. This file tells the broadcast
+// who they are, and publishers.go feeds its tracks from them.
 
 // publication is a [route.Publication] to which there is a route. Guarded by Origin.mu.
 type publication struct {
@@ -21,8 +21,8 @@ type publication struct {
 	peer   route.Peer
 }
 
-// SharedID returns the first hop for the route of a session that joins a namespace: that of the publishers who are there,
-// or else one made of a random number.
+// SharedID returns the first hop for the route of a session that joins a namespace: that of the publishers who are
+// there, or else one made of a random number.
 func (o *Origin) SharedID(path string, random uint64) uint64 {
 	o.mu.Lock()
 	defer o.mu.Unlock()
@@ -83,8 +83,8 @@ func (o *Origin) continuesLocked(path string, n *name, publisher uint64) bool {
 	return n.from == publisher || route.IsShared(n.from) && route.IsShared(publisher) && len(o.publications[path]) > 0
 }
 
-// shareLocked tells the broadcast at a path who its publishers are, if it is shared. That happens before the pending move
-// at an index, so that a newcomer who becomes the serving route does not take tracks away from the others.
+// shareLocked tells the broadcast at a path who its publishers are, if it is shared. That happens before the pending
+// move at an index, so that a newcomer who becomes the serving route does not take tracks away from the others.
 func (o *Origin) shareLocked(path string, before int) {
 	n := o.names[path]
 	if n == nil || n.b == nil || !n.b.moves || !route.IsShared(n.from) {
@@ -106,7 +106,8 @@ type extensible interface {
 	Below(suffix string) Source
 }
 
-// publicationsLocked returns those of a namespace, and then those of its prefixes, whose publishers may have its tracks too.
+// publicationsLocked returns those of a namespace, and then those of its prefixes, whose publishers may have its tracks
+// too.
 func (o *Origin) publicationsLocked(path string, n *name) (list []publication) {
 	extended := make(map[Source]Source)
 	for at := path; ; at = parent(at) {
@@ -131,8 +132,8 @@ func (o *Origin) publicationsLocked(path string, n *name) (list []publication) {
 	}
 }
 
-// publishersLocked groups the publications for a namespace by session if they are here, and otherwise by relay. nearest is
-// where the serving route leads. It is used for that relay, since only the serving route is monitored.
+// publishersLocked groups the publications for a namespace by session if they are here, and otherwise by relay. nearest
+// is where the serving route leads. It is used for that relay, since only the serving route is monitored.
 func (o *Origin) publishersLocked(path string, n *name, nearest publisher) (list []publisher) {
 	index := make(map[publisherID]int)
 	for _, p := range o.publicationsLocked(path, n) {
@@ -160,7 +161,8 @@ func (o *Origin) publishersLocked(path string, n *name, nearest publisher) (list
 	return list
 }
 
-// sharedWith reports whether the broadcast of n can serve a reader although its serving route leads back to that reader.
+// sharedWith reports whether the broadcast of n can serve a reader although its serving route leads back to that
+// reader.
 func (n *name) sharedWith(r Reader) bool {
 	return route.IsShared(n.from) && !r.Upstream && (r.Itself || r.Publications && n.several)
 }

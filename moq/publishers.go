@@ -10,12 +10,12 @@ import (
 	"github.com/moqmesh/moqmesh/internal/route"
 )
 
-// While a broadcast has several publishers, each of its tracks has a feed from every one that may have it, and ends with
-// the last of those. The feeds write the same groups, and each skips what another has written.
+// While a broadcast has several publishers, each of its tracks has a feed from every one that may have it, and ends
+// with the last of those. The feeds write the same groups, and each skips what another has written.
 //
 // A relay that pulls such a track names the relay whose publishers it wants. That request opens only the feed towards
-// those, and ends when that feed does. So two relays that pull from each other neither wait for each other nor keep each
-// other's track alive.
+// those, and ends when that feed does. So two relays that pull from each other neither wait for each other nor keep
+// each other's track alive.
 
 // publisher is a session at this relay, or all those at another one.
 type publisher struct {
@@ -116,8 +116,8 @@ func openAll(writers []*TrackWriter) {
 	}
 }
 
-// gatherLocked adds the missing feeds from some publishers, and ends the track if there can be none. before is set if they
-// have just changed, to what they were. It needs Broadcast.mu too.
+// gatherLocked adds the missing feeds from some publishers, and ends the track if there can be none. before is set if
+// they have just changed, to what they were. It needs Broadcast.mu too.
 func (t *Track) gatherLocked(some []publisher, before map[publisherID]publisher) (opened []*TrackWriter) {
 	s, list := &t.feeds, t.b.publishers
 	if t.err != nil || t.complete || t.fromOtherLocked() || !s.shared && len(list) < 2 {
@@ -225,7 +225,8 @@ func (t *Track) wantsLocked(relay uint64) bool {
 	return fromAnyone > 0
 }
 
-// prune ends the feeds from other relays that no reader wants. The last feed stays, since its source releases the track.
+// prune ends the feeds from other relays that no reader wants. The last feed stays, since its source releases the
+// track.
 func (s *feedSet) prune() {
 	if !s.shared || s.t.holders == 0 {
 		return
@@ -237,8 +238,8 @@ func (s *feedSet) prune() {
 	}
 }
 
-// depart ends the feed of a track with several publishers, and the track if that was the last. It returns false for other
-// tracks.
+// depart ends the feed of a track with several publishers, and the track if that was the last. It returns false for
+// other tracks.
 func (w *TrackWriter) depart(err error, lost bool) bool {
 	t, f, s := w.t, w.feed, &w.t.feeds
 	t.b.mu.Lock()
@@ -303,8 +304,8 @@ func (t *Track) askAgainLocked(relay uint64) {
 	}
 }
 
-// Relay returns the hop id of the relay whose publishers the writer's source is asked for. It is 0 unless the namespace is
-// shared.
+// Relay returns the hop id of the relay whose publishers the writer's source is asked for. It is 0 unless the namespace
+// is shared.
 func (w *TrackWriter) Relay() uint64 {
 	w.t.mu.Lock()
 	defer w.t.mu.Unlock()
@@ -394,8 +395,8 @@ func (t *Track) reasonLocked(relay uint64) error {
 	return cmp.Or(last.err, ErrNotFound)
 }
 
-// sharedSupplyLocked returns the source to fetch groups of a track with several publishers from, or nil. A relay prefers
-// its own publishers and then the lowest hop id, so that a fetch never comes back to it.
+// sharedSupplyLocked returns the source to fetch groups of a track with several publishers from, or nil. A relay
+// prefers its own publishers and then the lowest hop id, so that a fetch never comes back to it.
 func (t *Track) sharedSupplyLocked() Source {
 	feeds := slices.DeleteFunc(t.feeds.all(), func(f *feed) bool { return !f.answered })
 	if len(feeds) == 0 {

@@ -6,8 +6,8 @@ import (
 )
 
 // HoldLive is Hold for a track that this process publishes or receives now. For any other it returns nil, and does not
-// ask the source. With a relay (see [SubscribeOptions.Relay]), a track with several publishers counts only if those at that
-// relay are here.
+// ask the source. With a relay (see [SubscribeOptions.Relay]), a track with several publishers counts only if those at
+// that relay are here.
 func (b *Broadcast) HoldLive(key TrackKey, relay uint64) *Track {
 	b.mu.Lock()
 	defer b.mu.Unlock()
@@ -30,8 +30,8 @@ func (b *Broadcast) HoldLive(key TrackKey, relay uint64) *Track {
 	return t
 }
 
-// Sources yields the sources that may have a track, in the order in which to ask them, each with the relay to name in that
-// request. See [SubscribeOptions.Relay], also for the argument.
+// Sources yields the sources that may have a track, in the order in which to ask them, each with the relay to name in
+// that request. See [SubscribeOptions.Relay], also for the argument.
 func (b *Broadcast) Sources(key TrackKey, relay uint64) iter.Seq2[Source, uint64] {
 	b.mu.Lock()
 	first, list := b.source, slices.Clone(b.publishers)

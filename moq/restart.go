@@ -6,8 +6,8 @@ import (
 	"slices"
 )
 
-// Publishers of one track have to agree on its objects. One that does not was restarted and counts from the beginning, or
-// is another encoder. Its track cannot continue the old one, so the readers of that are ended, and subscribe again.
+// Publishers of one track have to agree on its objects. One that does not was restarted and counts from the beginning,
+// or is another encoder. Its track cannot continue the old one, so the readers of that are ended, and subscribe again.
 
 // maxGroupsBehind is how many groups one publisher of a track can be behind another when they are first compared.
 const maxGroupsBehind = 2
@@ -82,7 +82,8 @@ func (s *feedSet) dismiss(f *feed) {
 	s.remove(f)
 }
 
-// settleConflictLocked decides between a feed of this relay and a track that it disagrees with. The newer publisher wins.
+// settleConflictLocked decides between a feed and a track that it disagrees with. The newer publisher
+// wins.
 func (t *Track) settleConflictLocked(f *feed) (won bool) {
 	newer := func(other *feed) bool { return other.answered && other.offered > f.offered }
 	if slices.ContainsFunc(t.feeds.all(), newer) {
@@ -114,7 +115,7 @@ func (w *GroupWriter) holdLocked(timestamp, size uint64, o Object) bool {
 		return false
 	}
 	f.compared = true
-	if !f.local || !f.live() || !w.g.track.feeds.besides(f) || size == 0 || size > MaxFrame {
+	if feeds := &w.g.track.feeds; !feeds.shared || !f.live() || !feeds.besides(f) || size == 0 || size > MaxFrame {
 		return false
 	}
 	if ref, found := w.g.set.find(o.ID); !found || !ref.whole() {

@@ -43,8 +43,8 @@ type SubscribeOptions struct {
 	// Objects: of a group that arrives as objects, Next returns each subgroup and NextDatagram each datagram, in place of the
 	// merged frames. Start.Frame and EndFrame are then object ids. Update does not change it.
 	Objects bool
-	// Relay is set by another relay that wants only the publishers at one relay of a shared namespace, to that hop id. It
-	// may get the objects of others too.
+	// Relay is set by another relay that wants only the publishers at one relay of a shared namespace, to that hop id.
+	// It may get the objects of others too.
 	Relay uint64
 }
 

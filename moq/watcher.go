@@ -220,8 +220,8 @@ func (t *report) continues(now *report) bool {
 	return t.route.Publisher() != 0 && t.route.Publisher() == now.route.Publisher()
 }
 
-// takenOver says whether a shared namespace has another id. Relays keep its other tracks, but to anybody else it is another
-// broadcast.
+// takenOver says whether a shared namespace has another id. Relays keep its other tracks, but to anybody else it is
+// another broadcast.
 func (t *report) takenOver(now *report) bool {
 	return route.IsShared(t.route.Publisher()) && t.route.Publisher() != now.route.Publisher()
 }

@@ -9,9 +9,9 @@ import (
 	"github.com/moqmesh/moqmesh/moq/wire"
 )
 
-// In MoQ Transport a namespace belongs to nobody: any number of sessions publish tracks in it. Their routes begin with a
-// shared id, which a newcomer takes over from those that are there. Relays and clients that know nothing of this see one
-// publisher.
+// In MoQ Transport a namespace belongs to nobody: any number of sessions publish tracks in it. Their routes begin with
+// a shared id, which a newcomer takes over from those that are there. Relays and clients that know nothing of this see
+// one publisher.
 const (
 	sharedMark = 0x15a5c3e1 // the upper bits of a shared id, which stays below 2^53
 	sharedBits = 24

@@ -166,7 +166,8 @@ func (p *pull) settle(ctx context.Context, done moqt.PublishDone) error {
 	case moqt.DoneMalformedTrack:
 		return p.s.keepMessage(done, moq.ErrMalformed)
 	}
-	return p.s.keepMessage(done, fmt.Errorf("subscription ended: %s (%s): %w", done.Status, done.Reason, moq.ErrCancelled))
+	ended := fmt.Errorf("subscription ended: %s (%s): %w", done.Status, done.Reason, moq.ErrCancelled)
+	return p.s.keepMessage(done, ended)
 }
 
 // datagramWait is for datagrams that came with PUBLISH_DONE. Nobody counts them, and another goroutine reads them.

@@ -10,8 +10,8 @@ import (
 	"github.com/moqmesh/moqmesh/moq/wire"
 )
 
-// shares reports whether the peer's namespaces are open to other publishers, as the drafts have it. To a peer that knows
-// hop ids or prices, or speaks moq-lite too, a namespace is a broadcast with one publisher.
+// shares reports whether the peer's namespaces are open to other publishers, as the drafts have it. To a peer that
+// knows hop ids or prices, or speaks moq-lite too, a namespace is a broadcast with one publisher.
 func (s *Session) shares() bool {
 	plain := !s.peerSetup.Hop().OK && !s.peerSetup.RelayCost.OK && !s.quirks().contiguous
 	return plain && s.peer.Config.Server && !s.peer.Access.Peer
@@ -35,8 +35,8 @@ func nextSerial() uint64 {
 	}
 }
 
-// announcePublication tells all relays that the peer publishes a namespace that we have learnt, or one track of it, until
-// withdraw is called. The caller sets OneTrack and Track.
+// announcePublication tells all relays that the peer publishes a namespace that we have learnt, or one track of it,
+// until withdraw is called. The caller sets OneTrack and Track.
 func (s *Session) announcePublication(path string, p route.Publication) (withdraw func()) {
 	p.Namespace, p.Relay, p.Serial = s.peer.Path(path), s.peer.Access.Origin.ID(), nextSerial()
 	if !s.shares() || p.OneTrack && s.pace.Await(s.peer.Conn.Context()) != nil {
@@ -49,8 +49,8 @@ func (s *Session) announcePublication(path string, p route.Publication) (withdra
 	return func() { k.n.Withdraw(time.Now(), p.Path()) }
 }
 
-// takeOver gives a shared namespace a new id, because the peer has replaced a track of another publisher. Those who watch
-// announcements then see another broadcast.
+// takeOver gives a shared namespace a new id, because the peer has replaced a track of another publisher. Those who
+// watch announcements then see another broadcast.
 func (s *Session) takeOver(path string) {
 	k := &s.learnt
 	k.mu.Lock()

@@ -8,6 +8,8 @@ import (
 	"testing/synctest"
 	"time"
 
+	"github.com/google/go-cmp/cmp"
+
 	"github.com/moqmesh/moqmesh/internal/test/testtool"
 	"github.com/moqmesh/moqmesh/moq"
 	"github.com/moqmesh/moqmesh/moq/session/core"
@@ -41,7 +43,7 @@ func (c *chain) offerAt(at *side, v moqt.Version, track moqt.Track, ps moqt.Prop
 	c.t.Helper()
 	s := c.speak(at, v)
 	s.ask(func(id uint64) moqt.Message {
-		return moqt.Publish{RequestID: id, Track: track, Alias: 7, Properties: ps, Params: moqt.Params{Forward: moqt.Some(true)}}
+		return moqt.Publish{RequestID: id, Track: track, Alias: 7, Properties: ps}
 	})
 	pass(200 * time.Millisecond)
 	accepted := func(m moqt.Message) bool { _, ok := m.(moqt.RequestOK); return ok }
@@ -139,8 +141,9 @@ func (r row) expectNoReaders() {
 	r.t.Helper()
 	pass(time.Minute)
 	for i, at := range r.relays {
-		if in := &at.counters.Egress; in.SubscriptionsOpened.Load() != in.SubscriptionsClosed.Load() {
-			r.t.Errorf("relay %d has ended %d of %d subscriptions", i, in.SubscriptionsClosed.Load(), in.SubscriptionsOpened.Load())
+		served := &at.counters.Egress
+		if opened, closed := served.SubscriptionsOpened.Load(), served.SubscriptionsClosed.Load(); opened != closed {
+			r.t.Errorf("relay %d has ended %d of %d subscriptions", i, closed, opened)
 		}
 	}
 }
@@ -307,16 +310,18 @@ func TestRestartedPublisherIsAnotherBroadcast(t *testing.T) {
 }
 
 func TestPublisherRestartsAtAnotherRelay(t *testing.T) {
-	synctest.Test(t, func(t *testing.T) {
-		r := newRow(t)
-		old := r.offerAt(r.relays[0], r.v, cameraTrack, nil)
-		viewer := []*receiver{r.askAt(r.relays[0], cameraTrack, moqt.Params{})}
-		pass(100 * time.Millisecond)
-		old.sendGroups("old", 40)
-		r.offerAt(r.last(), r.v, cameraTrack, nil).sendGroups("new", 0, 1)
-		expect(viewer, true, "old40")
-		expect(r.askEverywhere(cameraTrack), false, "new1")
-	})
+	for _, before := range []uint64{0, 40} {
+		synctest.Test(t, func(t *testing.T) {
+			r := newRow(t)
+			old := r.offerAt(r.relays[0], r.v, cameraTrack, nil)
+			viewer := []*receiver{r.askAt(r.relays[0], cameraTrack, moqt.Params{})}
+			pass(100 * time.Millisecond)
+			old.sendGroups("old", before)
+			r.offerAt(r.last(), r.v, cameraTrack, nil).sendGroups("new", 0)
+			expect(viewer, true, fmt.Sprint("old", before))
+			expect(r.askEverywhere(cameraTrack), false, "new0")
+		})
+	}
 }
 
 // A viewer who comes after the restart gets nothing of the former session.
@@ -501,7 +506,7 @@ func TestBinaryNames(t *testing.T) {
 		s.ask(func(id uint64) moqt.Message { return moqt.SubscribeTracks{RequestID: id, Prefix: track.Namespace[:1]} })
 		pass(time.Second)
 		offers, _ := requestsTo[moqt.Publish](s)
-		if len(offers) != 1 || offers[0].Track.Name != track.Name || !slices.Equal(offers[0].Track.Namespace, track.Namespace) {
+		if len(offers) != 1 || !cmp.Equal(offers[0].Track, track) {
 			t.Errorf("offered %+v, want %q", offers, track)
 		}
 	})
@@ -524,7 +529,7 @@ func TestRefusalsArriveAsSent(t *testing.T) {
 				pass(time.Second)
 				for i, v := range viewers {
 					got := answerAs[moqt.RequestError](v.speaker)
-					if got.Code != want.Code || got.Number != want.Number || got.Retry != want.Retry || got.Reason != want.Reason {
+					if !cmp.Equal(got, want) {
 						t.Errorf("viewer %d is told %+v, want %+v", i, got, want)
 					}
 				}
@@ -534,7 +539,9 @@ func TestRefusalsArriveAsSent(t *testing.T) {
 }
 
 func TestEndsArriveAsSent(t *testing.T) {
-	for _, want := range []moqt.DoneStatus{moqt.DoneGoingAway, moqt.DoneUnauthorized, moqt.DoneExpired, moqt.DoneExcessiveLoad} {
+	for _, want := range []moqt.DoneStatus{
+		moqt.DoneGoingAway, moqt.DoneUnauthorized, moqt.DoneExpired, moqt.DoneExcessiveLoad,
+	} {
 		t.Run(want.String(), func(t *testing.T) {
 			synctest.Test(t, func(t *testing.T) {
 				r := newRow(t)

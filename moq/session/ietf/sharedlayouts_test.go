@@ -70,7 +70,8 @@ func trySharedLayout(t *testing.T, seed uint64) {
 	c := newChain(t, seed, links...)
 	up, down, lossy, l := pick(r, drafts...), pick(r, drafts...), r.IntN(3) == 0, newLayout(r)
 	at, k, part := r.IntN(len(c.relays)), 1+r.IntN(len(l.groups)-1), pick(r, "other track", "copy", "overlap", "rest")
-	t.Logf("%v to %v over %d relays, lossy %t; %s from group %d at relay %d", up, down, len(c.relays), lossy, part, l.groups[k], at)
+	t.Logf("%v to %v over %d relays, lossy %t; %s from group %d at relay %d",
+		up, down, len(c.relays), lossy, part, l.groups[k], at)
 	d := duet{first: c.publish(up, l.properties), track: cameraTrack, from: l.groups[k], until: 1 << 62}
 	d.second = &sender{speaker: c.speak(c.relays[at], up), open: make(map[[2]uint64]*subgroup)}
 	switch part {
@@ -91,7 +92,8 @@ func trySharedLayout(t *testing.T, seed uint64) {
 	pass(4 * time.Second)
 
 	got := viewer.objects()
-	sameObjects(t, "the viewer", got, those(sent, func(o item) bool { return !lossy || !l.unreliable(o) || slices.Contains(got, o) }))
+	due := func(o item) bool { return !lossy || !l.unreliable(o) || slices.Contains(got, o) }
+	sameObjects(t, "the viewer", got, those(sent, due))
 	seen := make(map[[2]uint64]bool)
 	for _, s := range viewer.subgroups() {
 		id := [2]uint64{s.Group, s.Subgroup}
@@ -105,7 +107,8 @@ func trySharedLayout(t *testing.T, seed uint64) {
 	}
 
 	sure := func(group uint64) bool {
-		return l.intact(group) && (!lossy || !slices.ContainsFunc(sent, func(o item) bool { return o.group == group && o.datagram }))
+		datagram := func(o item) bool { return o.group == group && o.datagram }
+		return l.intact(group) && (!lossy || !slices.ContainsFunc(sent, datagram))
 	}
 	if group := pick(r, l.groups[k:]...); sure(group) {
 		if d.leave == 0 {
