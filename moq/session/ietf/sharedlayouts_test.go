@@ -115,7 +115,7 @@ func trySharedLayout(t *testing.T, seed uint64) {
 			c.keep(d.first.speaker, sent)
 		}
 		c.keep(d.second.speaker, sent)
-		c.checkFetch(down, group, sent)
+		c.checkFetch(min(up, down), group, sent) // up to draft 15 a publisher cannot mark the datagrams in a fetch
 	}
 	if d.leave == 0 {
 		d.first.end(moqt.DoneTrackEnded)
