@@ -9,6 +9,8 @@ import (
 	"encoding/hex"
 	"encoding/json"
 	"net/url"
+	"os"
+	"path/filepath"
 	"slices"
 	"sync"
 	"testing"
@@ -28,7 +30,11 @@ import (
 // checkLiveMarks reads the video and the timelines with the Go library, since a recording has other timestamps. Of a
 // transcoded broadcast it reads the worker's video, and the events of the source.
 func (b *broadcast) checkLiveMarks(t *testing.T) {
-	origin, leave := testrelay.Connect(t, b.site.relay, lite.RoleSubscriber)
+	path := b.name
+	if b.transcoded {
+		path = transcoded.Path(b.name)
+	}
+	origin, leave := testrelay.Connect(t, b.site.relay, lite.RoleSubscriber, transcoded.Path(b.name))
 	defer leave()
 	ctx, stop := context.WithCancel(t.Context())
 	var reading sync.WaitGroup
@@ -46,10 +52,6 @@ func (b *broadcast) checkLiveMarks(t *testing.T) {
 				}
 			})
 		})
-	}
-	path := b.name
-	if b.transcoded {
-		path = transcoded.Path(b.name)
 	}
 	var videos [][][]byte // each begins with its init segment
 	reading.Go(func() {
@@ -70,7 +72,9 @@ func (b *broadcast) checkLiveMarks(t *testing.T) {
 	var all []playback
 	for _, video := range videos {
 		if len(video) > 1 {
-			p := decodePackets(t, byTimestamps, packetsOf(t, video[0], slices.Concat(video[1:]...)), false)
+			file := filepath.Join(t.TempDir(), "video.mp4")
+			must(t, os.WriteFile(file, slices.Concat(video...), 0o600))
+			p := decode(t, byTimestamps, file)
 			p.marks = marks
 			all = append(all, p)
 		}

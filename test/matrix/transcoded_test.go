@@ -43,6 +43,11 @@ func TestTranscoded(t *testing.T) {
 			play(t, all, transcodedReaders)
 		})
 	}
+	t.Run("cues and tags", func(t *testing.T) { // above, the takeover comes over ways in that have none
+		srt := ways[slices.IndexFunc(ways, func(w way) bool { return w.name == "SRT" })]
+		takeover := events[slices.IndexFunc(events, func(e event) bool { return e.name == "takeover" })]
+		play(t, []*broadcast{newTranscoded(t, srt, takeover)}, transcodedReaders)
+	})
 }
 
 // newTranscoded adds captions to each frame, and user data that makes the source's bitrate worth reducing.

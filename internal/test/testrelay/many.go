@@ -15,11 +15,13 @@ import (
 )
 
 // Connect opens a session of the test's own process, and returns its origin. It ends with leave, or with the test.
-func Connect(t *testing.T, r *Relay, role lite.Role) (origin *moq.Origin, leave func()) {
+// hidden names the hidden broadcasts that the test reads.
+func Connect(t *testing.T, r *Relay, role lite.Role, hidden ...string) (origin *moq.Origin, leave func()) {
 	t.Helper()
 	origin = moq.NewOrigin(session.RandomID(), moq.NewCache(0))
 	dial := transport.DialConfig{TLS: &tls.Config{InsecureSkipVerify: true}}
-	c, err := client.Dial(t.Context(), r.URL("moqt"), client.Config{Dial: dial, Origin: origin, Role: role})
+	cfg := client.Config{Dial: dial, Origin: origin, Role: role, Expect: hidden}
+	c, err := client.Dial(t.Context(), r.URL("moqt"), cfg)
 	if err != nil {
 		t.Fatal(err)
 	}
