@@ -22,8 +22,8 @@ func (a Amount) within(limit Amount) bool { return a.Events <= limit.Events && a
 var (
 	// Live and Recorded bound all that a book has of it.
 	Live, Recorded = Amount{1000, 256 << 10}, Amount{10_000, 2 << 20}
-	// perPeriod bounds the events whose times are in one period. Unlike the room in a book, that does not depend on when a
-	// server began to follow the run, so all servers leave out the same.
+	// perPeriod bounds the events whose times are in one period. Unlike the room in a book, that does not depend on
+	// when a server began to follow the run, so all servers leave out the same.
 	perPeriod = Amount{150, 48 << 10}
 )
 
@@ -71,7 +71,8 @@ func (b *Book) Add(of catalog.DataTrack, o Object, wanted func(events.Record) bo
 		b.tracks[of.Name] = t
 	}
 	records, skipped, err := events.Parse(o.Payload)
-	if out.Invalid = skipped; err != nil {
+	out.Invalid = skipped
+	if err != nil {
 		out.Invalid++
 	}
 	for _, r := range records {
@@ -115,8 +116,10 @@ func (b *Book) remove(unwanted func(*Event) bool) (removed bool) {
 				return false
 			}
 			removed, t.total = true, t.total.minus(e)
-			if t.periods[e.time/period] = t.periods[e.time/period].minus(e); t.periods[e.time/period].Events == 0 {
-				delete(t.periods, e.time/period)
+			its := e.time / period
+			t.periods[its] = t.periods[its].minus(e)
+			if t.periods[its].Events == 0 {
+				delete(t.periods, its)
 			}
 			return true
 		})

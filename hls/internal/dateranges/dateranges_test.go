@@ -63,15 +63,19 @@ func TestCues(t *testing.T) {
 		sent []sent
 		want string // for each tag, its ID as a letter
 	}{
-		"a pair":             {[]sent{{0, 4 * s, out}, {9 * s, 12 * s, in}}, "a OUT 4-34, a IN 4-12"},
-		"an id used again":   {[]sent{{0, 4 * s, out}, {6 * s, 8 * s, in}, {9 * s, 12 * s, out}}, "a OUT 4-34, a IN 4-8, b OUT 12-42"},
-		"an end of its own":  {[]sent{{0, 4 * s, out}, {9 * s, 12 * s, testpack.Cue{ID: 2}}}, "a OUT 4-34, a IN 4-12"},
-		"an end alone":       {[]sent{{0, 4 * s, out}, {50 * s, 50 * s, testpack.Cue{ID: 2}}}, "a OUT 4-34, b IN 50-50"},
-		"a repeat":           {[]sent{{4 * s, 4 * s, out}, {6 * s, 6 * s, out}}, "a OUT 4-34"},
-		"cancelled":          {[]sent{{0, 4 * s, out}, {2 * s, 2 * s, testpack.Cue{ID: 1, Cancel: true}}}, ""},
-		"cancelled too late": {[]sent{{0, 4 * s, out}, {5 * s, 5 * s, testpack.Cue{ID: 1, Cancel: true}}}, "a OUT 4-34"},
-		"sent anew":          {[]sent{{0, 4 * s, out}, {s, s, testpack.Cue{ID: 1, Cancel: true}}, {2 * s, 5 * s, out}}, "a OUT 5-35"},
-		"no break":           {[]sent{{0, 4 * s, testpack.Cue{ID: 1, Signal: 0x10}}}, "a CMD 4-4"},
+		"a pair": {[]sent{{0, 4 * s, out}, {9 * s, 12 * s, in}}, "a OUT 4-34, a IN 4-12"},
+		"an id used again": {[]sent{{0, 4 * s, out}, {6 * s, 8 * s, in}, {9 * s, 12 * s, out}},
+			"a OUT 4-34, a IN 4-8, b OUT 12-42"},
+		"an end of its own": {[]sent{{0, 4 * s, out}, {9 * s, 12 * s, testpack.Cue{ID: 2}}}, "a OUT 4-34, a IN 4-12"},
+		"an end alone": {[]sent{{0, 4 * s, out}, {50 * s, 50 * s, testpack.Cue{ID: 2}}},
+			"a OUT 4-34, b IN 50-50"},
+		"a repeat":  {[]sent{{4 * s, 4 * s, out}, {6 * s, 6 * s, out}}, "a OUT 4-34"},
+		"cancelled": {[]sent{{0, 4 * s, out}, {2 * s, 2 * s, testpack.Cue{ID: 1, Cancel: true}}}, ""},
+		"cancelled too late": {[]sent{{0, 4 * s, out}, {5 * s, 5 * s, testpack.Cue{ID: 1, Cancel: true}}},
+			"a OUT 4-34"},
+		"sent anew": {[]sent{{0, 4 * s, out}, {s, s, testpack.Cue{ID: 1, Cancel: true}}, {2 * s, 5 * s, out}},
+			"a OUT 5-35"},
+		"no break": {[]sent{{0, 4 * s, testpack.Cue{ID: 1, Signal: 0x10}}}, "a CMD 4-4"},
 		"nested segmentation": {
 			[]sent{
 				{0, 4 * s, testpack.Cue{ID: 1, Signal: 0x34}}, {0, 5 * s, testpack.Cue{ID: 1, Signal: 0x30}},
@@ -97,7 +101,8 @@ func TestCues(t *testing.T) {
 			}
 			for attribute := range r {
 				if kind, ok := strings.CutPrefix(attribute, "SCTE35-"); ok {
-					got = append(got, fmt.Sprintf("%c %s %d-%d", letters[r["ID"]], kind, r.Start().Unix(), r.End().Unix()))
+					got = append(got,
+						fmt.Sprintf("%c %s %d-%d", letters[r["ID"]], kind, r.Start().Unix(), r.End().Unix()))
 				}
 			}
 		}
@@ -107,7 +112,8 @@ func TestCues(t *testing.T) {
 	}
 }
 
-// While dates drift as fast as they can, an event has one date whenever a server learns of it, close to that of its frame.
+// While dates drift as fast as they can, an event has one date whenever a server learns of it, close to that of its
+// frame.
 func TestDatesDoNotDependOnTheServer(t *testing.T) {
 	all := segments(0, 200*s, 1_000_000, 1)
 	const at, frameDate = 100 * s, 1_100_050

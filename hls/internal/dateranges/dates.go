@@ -9,8 +9,8 @@ import (
 	"github.com/moqmesh/moqmesh/internal/media/hlsindex"
 )
 
-// MaxLead is how long before its time an event is listed at the earliest. The dates of segments follow the source's clock by up
-// to 500 ppm, and that of a range must not change, so it could be off by more than half a frame otherwise.
+// MaxLead is how long before its time an event is listed at the earliest. The dates of segments follow the source's
+// clock by up to 500 ppm, and that of a range must not change, so it could be off by more than half a frame otherwise.
 const MaxLead = 30 * time.Second
 
 // Index is what is known of the rendition by which the events of a run are dated.
@@ -23,8 +23,8 @@ type Index struct {
 
 // Date gives their dates to the events that are near enough, and reports whether there were any.
 //
-// Each segment maps times to dates slightly differently, and all servers are to choose the same one without waiting for it. That
-// is the last to begin more than a segment's length before the event was announced.
+// Each segment maps times to dates slightly differently, and all servers are to choose the same one without waiting for
+// it. That is the last to begin more than a segment's length before the event was announced.
 func (b *Book) Date(x Index) (changed bool) {
 	const overrun = time.Second / 2 // of a segment
 	all := stretches(x.Records)
@@ -74,7 +74,8 @@ func nearest(stretches [][]*hlsindex.Record, date int64) (found int) {
 	return found
 }
 
-// anchor returns the nearest record up to an index that begins with a key frame: only that frame is shown at the record's date.
+// anchor returns the nearest record up to an index that begins with a key frame: only that frame is shown at the
+// record's date.
 func anchor(records []*hlsindex.Record, index int) *hlsindex.Record {
 	exact := func(r *hlsindex.Record) bool { return r.BeginsGroup() && !r.Gap() }
 	for _, r := range slices.Backward(records[:index+1]) {

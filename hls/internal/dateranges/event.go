@@ -1,7 +1,8 @@
 // Package dateranges turns timed events into the date ranges of HLS (RFC 8216bis, section 4.4.5.1).
 //
-// A [Book] collects the events of one run within limits, and gives each the date of its frame. [List] joins the books of a
-// timeline into tags. Their results depend on the events and the index, not on the server, and nothing here reads a clock.
+// A [Book] collects the events of one run within limits, and gives each the date of its frame. [List] joins the books
+// of a timeline into tags. Their results depend on the events and the index, not on the server, and nothing here reads
+// a clock.
 package dateranges
 
 import (
@@ -36,7 +37,8 @@ type Event struct {
 	signals    []signal
 }
 
-// signal is one thing that a cue says. A section with several segmentation descriptors says several (section 4.4.5.1.1).
+// signal is one thing that a cue says. A section with several segmentation descriptors says several (section
+// 4.4.5.1.1).
 type signal struct {
 	splice
 	kind     scte35.Kind
@@ -108,12 +110,13 @@ func describe(class, track, eventType, id, value string) string {
 	return text
 }
 
-// escape writes text so that decodeURIComponent returns it. A quoted-string has no escapes of its own, and players replace
-// "{$name}" in it (section 4.3).
+// escape writes text so that decodeURIComponent returns it. A quoted-string has no escapes of its own, and players
+// replace "{$name}" in it (section 4.3).
 func escape(text string) string {
 	var b strings.Builder
 	for _, c := range []byte(text) {
-		if 'a' <= c && c <= 'z' || 'A' <= c && c <= 'Z' || '0' <= c && c <= '9' || strings.IndexByte("-_.~:/@[]", c) >= 0 {
+		alphanumeric := 'a' <= c && c <= 'z' || 'A' <= c && c <= 'Z' || '0' <= c && c <= '9'
+		if alphanumeric || strings.IndexByte("-_.~:/@[]", c) >= 0 {
 			b.WriteByte(c)
 		} else {
 			fmt.Fprintf(&b, "%%%02X", c)

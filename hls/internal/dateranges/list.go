@@ -89,7 +89,8 @@ func onAir(spans []Span) (items []item) {
 	return items
 }
 
-// withoutCancelled leaves out the cues that were cancelled before their time, and the cancellations (section 4.4.5.1.1).
+// withoutCancelled leaves out the cues that were cancelled before their time, and the cancellations (section
+// 4.4.5.1.1).
 func withoutCancelled(items []item) (kept []item) {
 	cancelled := make(map[splice]int64) // when
 	for _, it := range slices.Backward(items) {
@@ -105,8 +106,8 @@ func withoutCancelled(items []item) (kept []item) {
 	return kept
 }
 
-// withoutRepeats keeps the first of equal cues, and of equal events of different runs. If the publisher of the first was replaced
-// before its time, that of the successor is kept, because it has the date of the frame that is shown.
+// withoutRepeats keeps the first of equal cues, and of equal events of different runs. If the publisher of the first
+// was replaced before its time, that of the successor is kept, because it has the date of the frame that is shown.
 func withoutRepeats(items []item) (kept []item) {
 	type content struct {
 		splice
@@ -145,15 +146,16 @@ type openBreak struct {
 	place int // of its tag
 }
 
-// end returns the tag for a cue that ends a break, and has the tag that began it stay as long. That is the break with the same
-// id, or else the newest of its type that is still running, since some encoders count up with every cue.
+// end returns the tag for a cue that ends a break, and has the tag that began it stay as long. That is the break with
+// the same id, or else the newest of its type that is still running, since some encoders count up with every cue.
 func (b *breaks) end(in item, tags []playlist.DateRange) playlist.DateRange {
 	*b = slices.DeleteFunc(*b, func(out openBreak) bool {
 		return in.date > out.date+(out.signal.duration+maxBreak).Milliseconds()
 	})
 	found := -1
 	for i, out := range *b {
-		running := out.insert == in.insert && out.start == in.start && in.date <= tags[out.place].End+sameTime.Milliseconds()
+		sameType := out.insert == in.insert && out.start == in.start
+		running := sameType && in.date <= tags[out.place].End+sameTime.Milliseconds()
 		if out.splice == in.splice || running && (found < 0 || (*b)[found].splice != in.splice) {
 			found = i
 		}
@@ -179,7 +181,8 @@ func (it item) tag(length time.Duration, attributes ...string) playlist.DateRang
 	}
 	text := fmt.Sprintf("ID=%q,START-DATE=%q,", id, playlist.FormatDate(it.date))
 	text += strings.Join(slices.DeleteFunc(attributes, func(a string) bool { return a == "" }), ",")
-	return playlist.DateRange{Attributes: text, Date: it.date, Announced: it.announced(), End: it.date + length.Milliseconds()}
+	end := it.date + length.Milliseconds()
+	return playlist.DateRange{Attributes: text, Date: it.date, Announced: it.announced(), End: end}
 }
 
 // planned returns the attribute with the duration of a cue; "" = it has none.

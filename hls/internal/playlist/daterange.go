@@ -8,13 +8,14 @@ import (
 // DateRange is a tag EXT-X-DATERANGE (section 4.4.5.1). Its dates are in Unix ms.
 type DateRange struct {
 	Attributes string
-	// Date is when it takes effect, and Announced when its source sent it. It stays listed as long as media up to End is.
+	// Date is when it takes effect, and Announced when its source sent it. It stays listed as long as media up to End
+	// is.
 	Date, Announced, End int64
 }
 
-// dateRanges returns those of m.DateRanges that the playlist lists. Renditions begin at slightly different dates and are to
-// have the same ranges (section 6.2.4), so a range stays for one more target duration. A playlist that has ended must not
-// change if its recording goes on, so it has nothing from after its end.
+// dateRanges returns those of m.DateRanges that the playlist lists. Renditions begin at slightly different dates and
+// are to have the same ranges (section 6.2.4), so a range stays for one more target duration. A playlist that has ended
+// must not change if its recording goes on, so it has nothing from after its end.
 func (m *Media) dateRanges() []DateRange {
 	last := m.Segments[len(m.Segments)-1]
 	start, end := m.Segments[0].Date-m.Target.Milliseconds(), last.endDate()
@@ -31,6 +32,23 @@ func appendDateRanges(b []byte, ranges []DateRange, before int64) ([]byte, []Dat
 		b = append(append(append(b, "#EXT-X-DATERANGE:"...), ranges[0].Attributes...), '\n')
 	}
 	return b, ranges
+}
+
+// EarlyWindowStart is [WindowStart] for video with cues, whose playlist has to begin before that of the audio. Shaka
+// Player 5.3 counts media time from the earlier of the two, but date ranges from the video, and would report each cue
+// too early. The window of the audio can be a segment longer, a segment behind, and earlier by the video's reordering
+// delay.
+func EarlyWindowStart(segments []Segment, target time.Duration) int {
+	const more, kept = 3, 28 * time.Second // of what publishers keep
+	first, length := WindowStart(segments, target), time.Duration(0)
+	for _, s := range segments[first:] {
+		length += s.Duration
+	}
+	for added := 0; added < more && first > 0 && length+segments[first-1].Duration <= kept; added++ {
+		first--
+		length += segments[first].Duration
+	}
+	return first
 }
 
 // FormatDate writes a date in Unix ms as playlists have it.

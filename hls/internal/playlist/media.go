@@ -148,7 +148,8 @@ func (m *Media) Append(b []byte, delta bool) []byte {
 		}
 	}
 	before := Segment{Record: m.Segments[max(first-1, 0)].Record} // without a map, so that the first segment gets one
-	// A delta update has the date ranges of skipped segments as well, since we do not offer CAN-SKIP-DATERANGES (section 6.2.5.1).
+	// A delta update has the date ranges of skipped segments as well, since we do not offer CAN-SKIP-DATERANGES
+	// (section 6.2.5.1).
 	ranges := m.dateRanges()
 	for i, s := range m.Segments[first:] {
 		b, ranges = appendDateRanges(b, ranges, s.endDate())

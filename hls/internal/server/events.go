@@ -63,7 +63,8 @@ func (r *run) takeEvents(source string, t catalog.DataTrack, o dateranges.Object
 func (r *run) refuseEvents(n int) {
 	if n > 0 {
 		r.service.counts.refusedEvents.Add(uint64(n))
-		r.service.warn("refused events", "too many events for HLS", "broadcast", r.broadcast, "cure", "send fewer or smaller events")
+		r.service.warn("refused events", "too many events for HLS", "broadcast", r.broadcast,
+			"cure", "send fewer or smaller events")
 	}
 }
 
@@ -97,7 +98,8 @@ func (r *run) countReaders(loading, reading int) {
 	r.changed.Open()
 }
 
-// hasEventsLocked reports whether a recording has the events that its archive has. Playlists that have ended cannot add any.
+// hasEventsLocked reports whether a recording has the events that its archive has. Playlists that have ended cannot add
+// any.
 func (r *run) hasEventsLocked() bool {
 	return r.events.loading == 0 && (r.events.reading == 0 || !r.catalog.Ended)
 }
@@ -183,4 +185,13 @@ func (x *rendition) dateLocked(book *dateranges.Book, source string) bool {
 		return false
 	}
 	return book.Date(dateranges.Index{Records: records, Target: x.media.Target, Skew: x.entry.Skew, Closed: replaced})
+}
+
+// windowStartLocked returns the index of the first of some segments that the rendition's live playlist lists.
+func (x *rendition) windowStartLocked(segments []playlist.Segment) int {
+	isCues := func(t catalog.DataTrack) bool { return events.IsSCTE35(t.EventType) }
+	if x.entry.Video && slices.ContainsFunc(x.run.catalog.Events, isCues) {
+		return playlist.EarlyWindowStart(segments, x.media.Target)
+	}
+	return playlist.WindowStart(segments, x.media.Target)
 }

@@ -89,7 +89,8 @@ func (e *encoder) sendFromAPI(named bool, length time.Duration, sent, at time.Du
 // summary says what each date range is, and when it begins and ends, in seconds since a date.
 func summary(ranges []hlscheck.DateRange, since time.Time) string {
 	var all []string
-	for _, r := range slices.SortedStableFunc(slices.Values(ranges), func(a, b hlscheck.DateRange) int { return a.Start().Compare(b.Start()) }) {
+	byStart := func(a, b hlscheck.DateRange) int { return a.Start().Compare(b.Start()) }
+	for _, r := range slices.SortedStableFunc(slices.Values(ranges), byStart) {
 		what := r["X-ID"]
 		for _, kind := range []string{"OUT", "IN", "CMD"} {
 			if r["SCTE35-"+kind] != "" {
@@ -119,16 +120,19 @@ func (w *world) tags(s *Service, url string) (tags []string) {
 	return tags
 }
 
-// Events of the publisher and of the API are in live and recorded playlists at the dates of their frames, whoever writes the index.
+// Events of the publisher and of the API are in live and recorded playlists at the dates of their frames, whoever
+// writes the index.
 func TestEvents(t *testing.T) {
-	for name, p := range map[string]path{"the publisher's index": withEvents(), "the archive's index": withEvents(foreign)} {
+	paths := map[string]path{"the publisher's index": withEvents(), "the archive's index": withEvents(foreign)}
+	for name, p := range paths {
 		t.Run(name, func(t *testing.T) {
 			simulate(t, func(w *world) {
 				defer w.archive(t.TempDir())()
-				const length = 50 * time.Second
+				const length = 56 * time.Second
 				e, s := w.marked('a', func(e *encoder) { e.reorder = ms(200) }), w.server()
 				e.send(e.b, events.Track, events.EventType, length,
-					planned{ms(3300), ms(3300), event("short", 0)}, planned{ms(4000), ms(4100), event("long", 40*time.Second)})
+					planned{ms(3300), ms(3300), event("short", 0)},
+					planned{ms(4000), ms(4100), event("long", 40*time.Second)})
 				e.send(e.b, events.SCTE35Track, events.SCTE35Type, length,
 					planned{ms(5000), ms(13_700), cue(testpack.Cue{ID: 7, Out: true, Duration: 30 * 90_000})},
 					planned{ms(6000), ms(20_000), cue(testpack.Cue{ID: 8, Out: true})},
@@ -138,11 +142,13 @@ func TestEvents(t *testing.T) {
 				e.air(p)
 				e.playAndClose(length)
 				time.Sleep(ms(4500))
-				live, growing := w.watch(&hlscheck.Viewer{Get: getter(s)}, index), w.watch(&hlscheck.Viewer{Get: getter(s)}, rewind)
+				live := w.watch(&hlscheck.Viewer{Get: getter(s)}, index)
+				growing := w.watch(&hlscheck.Viewer{Get: getter(s)}, rewind)
 				video := w.videoURL(s, "cam")
 				first := w.playlist(s, video).Segments[0].Date
 				time.Sleep(ms(1100))
-				w.expect("the playlist 8 s before a cue", summary(w.playlist(s, video).DateRanges, first), "short@3.3-3.3 long@4.1-44.1 OUT@13.7-43.7")
+				w.expect("the playlist 8 s before a cue", summary(w.playlist(s, video).DateRanges, first),
+					"short@3.3-3.3 long@4.1-44.1 OUT@13.7-43.7")
 				for _, wait := range []time.Duration{12 * time.Second, 15 * time.Second} {
 					time.Sleep(wait)
 					late := w.server()
@@ -154,17 +160,23 @@ func TestEvents(t *testing.T) {
 				const want = "short@3.3-3.3 long@4.1-44.1 api@9-9 OUTIN@13.7-28.2"
 				seen := live()
 				w.expectRanges("live", seen, first, want+" OUT@20-20") // until it was cancelled
+				lead := seen[0].Playlist.Segments[0].Date.Sub(seen[1].Playlist.Segments[0].Date)
+				if lead < 4*time.Second {
+					t.Errorf("the video begins only %v before the audio", lead)
+				}
 				w.expect("the last window", summary(seen[0].Playlist.DateRanges, first), "long@4.1-44.1")
 				w.expectRanges("growing", growing(), first, want+" OUT@20-20")
 				w.expectRanges("finished", w.watch(&hlscheck.Viewer{Get: getter(w.server())}, rewind)(), first, want)
 				run := "/cam/.rewind/" + w.server().newestRun("cam") + "/video/media.m3u8"
-				w.expect("the run", fmt.Sprint(w.tags(w.server(), run)), fmt.Sprint(w.tags(s, w.videoURL(s, "cam/.rewind"))))
+				w.expect("the run", fmt.Sprint(w.tags(w.server(), run)),
+					fmt.Sprint(w.tags(s, w.videoURL(s, "cam/.rewind"))))
 			})
 		})
 	}
 }
 
-// A break that one encoder begins is ended by the next. What both send is listed once, and what only one has announced stays.
+// A break that one encoder begins is ended by the next. What both send is listed once, and what only one has announced
+// stays.
 func TestEventsAcrossATakeover(t *testing.T) {
 	simulate(t, func(w *world) {
 		defer w.archive(t.TempDir())()
@@ -208,7 +220,8 @@ func TestEventsOfAnEndedEdition(t *testing.T) {
 		const length = 50 * time.Second
 		e, s := w.marked('a', func(e *encoder) { e.slow() }), w.server()
 		e.send(e.b, events.SCTE35Track, events.SCTE35Type, length,
-			planned{ms(3000), ms(4000), cue(testpack.Cue{ID: 1, Out: true})}, planned{ms(44_000), ms(45_000), cue(testpack.Cue{ID: 1})})
+			planned{ms(3000), ms(4000), cue(testpack.Cue{ID: 1, Out: true})},
+			planned{ms(44_000), ms(45_000), cue(testpack.Cue{ID: 1})})
 		e.send(e.b, events.Track, events.EventType, length,
 			planned{ms(4000), ms(46_000), event("ahead", 0)}, planned{ms(45_000), ms(5000), event("late", 0)})
 		off := e.air(withEvents())
@@ -240,7 +253,8 @@ func TestEventsWhenTranscoded(t *testing.T) {
 			plan = append(plan, planned{ms(6000), ms(6000), event(fmt.Sprint(i), 0)})
 		}
 		e.send(e.b, events.Track, events.EventType, length, plan...)
-		e.send(e.b, events.SCTE35Track, events.SCTE35Type, length, planned{ms(7000), ms(7000), cue(testpack.Cue{Signal: 0x10})})
+		e.send(e.b, events.SCTE35Track, events.SCTE35Type, length,
+			planned{ms(7000), ms(7000), cue(testpack.Cue{Signal: 0x10})})
 		e.air(withEvents())
 		e.transcode("first")
 		e.playAndClose(length)
@@ -248,7 +262,8 @@ func TestEventsWhenTranscoded(t *testing.T) {
 		seen := w.watch(&hlscheck.Viewer{Get: getter(s)}, index)()
 		for _, r := range seen {
 			if len(seen) != 4 || len(r.DateRanges) != 151 || r.DateRanges[150]["SCTE35-CMD"] == "" {
-				t.Fatalf("%s, one of %d renditions, has %d date ranges; want 150 events and the cue", r.URL, len(seen), len(r.DateRanges))
+				t.Fatalf("%s, one of %d renditions, has %d date ranges; want 150 events and the cue", r.URL, len(seen),
+					len(r.DateRanges))
 			}
 			var got []string
 			for _, name := range []string{"X-ID", "X-TYPE", "X-VALUE"} {

@@ -1,6 +1,7 @@
 package server
 
 import (
+	"cmp"
 	"context"
 	"encoding/json"
 	"errors"
@@ -69,8 +70,8 @@ func (f *eventFollower) list(ctx context.Context, c hlsindex.Catalog, first bool
 func (f *eventFollower) admit(track string) bool {
 	if track != events.APITrack {
 		if f.count == maxTimelines {
-			f.run.service.warn("timelines", "event timeline left out of HLS", "broadcast", f.run.broadcast, "track", track,
-				"cure", "send events on fewer tracks")
+			f.run.service.warn("timelines", "event timeline left out of HLS", "broadcast", f.run.broadcast,
+				"track", track, "cure", "send events on fewer tracks")
 			return false
 		}
 		f.count++
@@ -158,7 +159,8 @@ func (x *replayReader) read(ctx context.Context) {
 	if err == nil {
 		next := x.firstGroup()
 		err = retry(ctx, func() (progress bool, err error) {
-			err = x.replay.EventsFrom(ctx, x.track.Name, moq.Start{Kind: moq.StartAt, Group: next}, func(o feed.EventObject) {
+			start := moq.Start{Kind: moq.StartAt, Group: next}
+			err = x.replay.EventsFrom(ctx, x.track.Name, start, func(o feed.EventObject) {
 				progress, next = progress || o.Group > next, o.Group
 				x.take(o)
 			})
@@ -170,7 +172,8 @@ func (x *replayReader) read(ctx context.Context) {
 	}
 	if err != nil {
 		r.service.counts.unreadableEvents.Add(1)
-		r.service.warn("events unreadable", "recorded events left out of HLS", "broadcast", r.broadcast, "track", x.track.Name, "err", err)
+		r.service.warn("events unreadable", "recorded events left out of HLS", "broadcast", r.broadcast,
+			"track", x.track.Name, "err", err)
 	}
 	if x.loaded(); r.recorded {
 		r.countReaders(0, -1)
@@ -195,10 +198,8 @@ func (x *replayReader) readGroups(ctx context.Context) error {
 	ctx, cancel := context.WithTimeout(ctx, fetchTimeout)
 	defer cancel()
 	err := x.replay.Follow(ctx, replay.Timeline(x.track.Name), func(_ uint64, _ int, frame []byte) (err error) {
-		if x.groups, err = parseGroups(frame); err != nil {
-			return err
-		}
-		return feed.Done
+		x.groups, err = parseGroups(frame)
+		return cmp.Or(err, feed.Done)
 	})
 	if errors.Is(err, feed.Done) {
 		return nil
@@ -215,7 +216,8 @@ func parseGroups(frame []byte) (groups []listedGroup, err error) {
 	for _, r := range records {
 		var at, date int64
 		var location [1]uint64
-		if err := errors.Join(json.Unmarshal(r[0], &at), json.Unmarshal(r[1], &location), json.Unmarshal(r[2], &date)); err != nil {
+		err := errors.Join(json.Unmarshal(r[0], &at), json.Unmarshal(r[1], &location), json.Unmarshal(r[2], &date))
+		if err != nil {
 			return nil, err
 		}
 		groups = append(groups, listedGroup{location[0], time.Duration(at) * time.Millisecond, time.UnixMilli(date)})
@@ -242,7 +244,8 @@ func (x *replayReader) take(o feed.EventObject) {
 	if i < len(x.groups) {
 		arrived = x.groups[i].date.Add(o.Written - x.groups[i].time)
 	}
-	x.run.takeEvents(x.source, x.track, dateranges.Object{Payload: o.Payload, Written: o.Written, Arrived: arrived}, nil)
+	object := dateranges.Object{Payload: o.Payload, Written: o.Written, Arrived: arrived}
+	x.run.takeEvents(x.source, x.track, object, nil)
 	if i >= len(x.groups) || o.Group == x.groups[len(x.groups)-1].number {
 		x.loaded()
 	}

@@ -77,7 +77,7 @@ func (w *liveWorker) position() (open *hlsindex.Record, window []playlist.Segmen
 	for i, r := range w.records[:n-1] {
 		window = append(window, w.segmentLocked(r, w.records[i+1]))
 	}
-	return nil, window[playlist.WindowStart(window, w.media.Target):], nil
+	return nil, window[w.windowStartLocked(window):], nil
 }
 
 // fill fetches the segments of a window side by side, and replaces the playlist with them.
@@ -311,7 +311,7 @@ func (x *rendition) appendLocked(s playlist.Segment) {
 	if m.Segments, m.Open = append(m.Segments, s), nil; s.Next.Init != nil && !s.Next.Gap() {
 		m.Open = []playlist.Segment{x.segmentLocked(s.Next, nil)}
 	}
-	first := playlist.WindowStart(m.Segments, m.Target)
+	first := x.windowStartLocked(m.Segments)
 	for _, old := range m.Segments[:first] {
 		if !old.Missing && !old.File.Silent() {
 			x.run.service.cache.put(cacheKey{rendition: x, sequence: old.Sequence, cut: old.File.Frames}, old.Parts, x.availabilityLocked())

@@ -154,7 +154,7 @@ func (t *transcodedRendition) addLocked(s playlist.Segment) {
 		m.Segments, t.expired = nil, nil
 	}
 	all := slices.Concat(t.expired, m.Segments, []playlist.Segment{s})
-	first := max(playlist.WindowStart(all, m.Target), len(t.expired))
+	first := max(t.original.windowStartLocked(all), len(t.expired))
 	m.Segments, m.Open = slices.Clone(all[first:]), nil
 	oldest := first
 	for left := t.availabilityLocked(); oldest > 0 && left >= 0; left -= all[oldest].Duration {
