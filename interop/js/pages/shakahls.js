@@ -11,6 +11,7 @@ const { video, note } = report(
 );
 const fail = (err) => note(`${err.code}: ${err.data ?? err}`, err.severity !== shaka.util.Error.Severity.RECOVERABLE);
 player.addEventListener("error", ({ detail }) => fail(detail));
+Object.assign(window, { player });
 player.configure({ streaming: { lowLatencyMode: true } });
 try {
 	await player.attach(video);
