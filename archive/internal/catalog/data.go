@@ -66,7 +66,8 @@ func (r Replay) listHangData(root catalog.Object) {
 	}
 }
 
-// withMSFData returns the entries of an MSF catalog with the recorded data tracks that they lack. Those depend on its media.
+// withMSFData returns the entries of an MSF catalog with the recorded data tracks that they lack. Those depend on its
+// media.
 func (r Replay) withMSFData(entries []catalog.Object) []catalog.Object {
 	nameOf := func(entry catalog.Object) string { return catalog.Get[string](entry, "name") }
 	entries = slices.DeleteFunc(entries, func(entry catalog.Object) bool { return nameOf(entry) == events.APITrack })

@@ -14,8 +14,9 @@ import (
 	"github.com/moqmesh/moqmesh/moq"
 )
 
-// apiEvents stores the events that the control API publishes beside a broadcast, as one more track of its run. The API's
-// publishers replace each other, so the track has groups of its own. Each has one object, with all records that still apply.
+// apiEvents stores the events that the control API publishes beside a broadcast, as one more track of its run. The
+// API's publishers replace each other, so the track has groups of its own. Each has one object, with all records that
+// still apply.
 type apiEvents struct {
 	target *store.Run
 	run    string // that the publisher's catalog names; "" = none
@@ -51,7 +52,8 @@ func (r *recording) startAPIEvents(ctx context.Context) {
 }
 
 func (a *apiEvents) record(ctx context.Context, objects <-chan feed.EventObject) {
-	if err := a.recall(ctx); err != nil && ctx.Err() == nil { // events may then be stored twice, which readers allow for
+	// After an error, events may be stored twice. Readers drop the repeats.
+	if err := a.recall(ctx); err != nil && ctx.Err() == nil {
 		a.warn(err)
 	}
 	tick := time.NewTicker(time.Second)
@@ -121,7 +123,8 @@ func (a *apiEvents) leftOut(ctx context.Context, written time.Duration) bool {
 // take stores an object that has new records. Now and then it stores a repeat, so that long events outlive retention.
 func (a *apiEvents) take(ctx context.Context, o feed.EventObject) {
 	before := a.written
-	if o.Written > before || before-o.Written > events.TrackInfo.MaxAge { // timestamps go back only if those of the media do
+	// Timestamps go back only if those of the media do.
+	if o.Written > before || before-o.Written > events.TrackInfo.MaxAge {
 		a.written = o.Written
 	}
 	a.window.Expire(a.written)
@@ -161,7 +164,8 @@ func (a *apiEvents) save(ctx context.Context) {
 		timestamp := uint64(a.written.Microseconds())
 		err = appendGroup(ctx, a.w, moq.Frame{Timestamp: timestamp, Payload: events.Encode(a.window.Records()...)})
 	}
-	if a.unsaved = err != nil; a.unsaved && ctx.Err() == nil && !a.target.Deleted() {
+	a.unsaved = err != nil
+	if a.unsaved && ctx.Err() == nil && !a.target.Deleted() {
 		a.warn(err)
 	}
 }

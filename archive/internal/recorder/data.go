@@ -5,7 +5,8 @@ import (
 	"github.com/moqmesh/moqmesh/archive/internal/store"
 )
 
-// This file keeps data tracks from deciding anything about a run with media. They can be silent, end or stay open at any time.
+// This file keeps data tracks from deciding anything about a run with media. They can be silent, end or stay open at
+// any time.
 
 // incidental reports whether a track is a data track beside other tracks.
 func (r *recording) incidental(name string) bool {
@@ -16,7 +17,8 @@ func (r *recording) incidental(name string) bool {
 	return catalog.IsData(format) && !catalog.OnlyData(r.formats)
 }
 
-// supersedes reports whether a replay is to have a new version of a catalog. The last one may have no media, to say goodbye.
+// supersedes reports whether a replay is to have a new version of a catalog. The last one may have no media, to say
+// goodbye.
 func supersedes(news catalogNews, kept store.Catalogs) bool {
 	tracks := catalog.Tracks(news.with(store.Catalogs{}))
 	return len(tracks) > 0 && (!catalog.OnlyData(tracks) || catalog.OnlyData(catalog.Tracks(kept)))

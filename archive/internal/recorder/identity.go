@@ -32,7 +32,8 @@ func (r *recording) identify(ctx context.Context) string {
 	ctx, cancel := context.WithTimeout(ctx, proofTimeout)
 	defer cancel()
 	tracks := slices.DeleteFunc(last.Tracks(), func(t *store.Track) bool { return isCatalog(t.Name) })
-	if !catalog.OnlyData(catalog.Tracks(last.Catalogs())) { // each start of a publisher can begin a data track the same way
+	// Each start of a publisher can begin a data track in the same way, so that proves nothing.
+	if !catalog.OnlyData(catalog.Tracks(last.Catalogs())) {
 		tracks = slices.DeleteFunc(tracks, func(t *store.Track) bool { return catalog.IsData(t.Format()) })
 	}
 	slices.SortFunc(tracks, func(a, b *store.Track) int { return int(b.Extent().Last - a.Extent().Last) })

@@ -86,16 +86,19 @@ func (c *trackCopy) findFloor(ctx context.Context) (release func(), err error) {
 			return release, err
 		}
 		release = sync.OnceFunc(sub.Close)
-		if c.floor, err = newestGroup(ctx, sub, wakec, catalog.IsData(c.format)); err != nil {
+		c.floor, err = newestGroup(ctx, sub, wakec, catalog.IsData(c.format))
+		if err != nil {
 			return release, err
 		}
 	}
 	return release, c.run.EditProvenance(func(p *store.Provenance) { p.Floors[c.name] = c.floor })
 }
 
-// newestGroup returns the highest group that a subscription brings within edgeWait of the first, or the end of the track. If a
-// sparse track has been silent for a while, its first group is new, and so are those that follow: it returns that one.
-func newestGroup(ctx context.Context, sub *moq.Subscription, wakec <-chan struct{}, sparse bool) (newest uint64, err error) {
+// newestGroup returns the highest group that a subscription brings within edgeWait of the first, or the end of the
+// track. If a sparse track has been silent for a while, its first group is new, and so are those that follow: it
+// returns that one.
+func newestGroup(ctx context.Context, sub *moq.Subscription, wakec <-chan struct{},
+	sparse bool) (newest uint64, err error) {
 	var settled <-chan time.Time
 	began := time.Now()
 	saw := func(group uint64) {

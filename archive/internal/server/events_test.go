@@ -94,6 +94,7 @@ func TestDataTracks(t *testing.T) {
 		bids.Finish()
 		p.listData(2, true, `{"notes":{"eventType":"x"},"silent":{}}`)
 		p.send(40 * time.Second)
+		note("[]") // after the last frame
 		p.listData(3, false, `{"silent":{}}`)
 		p.end()
 		time.Sleep(6 * time.Second)
@@ -152,10 +153,11 @@ func (r *rig) apiEvents(path string) (groups []string) {
 	return groups
 }
 
-// The events of the API are stored with their run, once, across replacements of their publisher and a crash of the archive.
+// The events of the API are stored with their run, once, across replacements of their publisher and a crash of the
+// archive.
 func TestAPIEvents(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
-		r := newRig(t, onlyListedTracks)
+		r := newRig(t, onlyListedTracks, func(c *conf.Config) { c.Retention.Age = 5 * time.Minute })
 		p := r.publish("cam", "a", "r1")
 		msf, err := p.broadcast.Create("catalog", moq.TrackInfo{Timescale: 1000})
 		check(t, err)
@@ -184,10 +186,14 @@ func TestAPIEvents(t *testing.T) {
 		}
 		expectList(t, "groups", r.apiEvents(run.Path), "2000 a", "4000 a b", "6000 a b c", "21000 d")
 		want := []catalog.DataTrack{{Name: events.APITrack, EventType: events.EventType}}
-		for _, docs := range []catalog.Documents{{Hang: r.newest(run.Path, "catalog.json")}, {MSF: r.newest(run.Path, "catalog")}} {
+		both := []catalog.Documents{{Hang: r.newest(run.Path, "catalog.json")}, {MSF: r.newest(run.Path, "catalog")}}
+		for _, docs := range both {
 			if !slices.Equal(docs.DataTracks(), want) {
 				t.Errorf("the catalog is %s%s", docs.Hang, docs.MSF)
 			}
+		}
+		if time.Sleep(10 * time.Minute); len(r.recordings()) > 0 {
+			t.Errorf("retention leaves %+v", r.recordings())
 		}
 	})
 }

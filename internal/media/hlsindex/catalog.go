@@ -80,7 +80,8 @@ type Rendition struct {
 	HLS                     *Field // nil = none, or one without our fields
 	// Native says that a hang catalog has the rendition in CMAF.
 	Native bool
-	// Skew is about how far the frames' timestamps are ahead of the times within them. The author of an index measures it.
+	// Skew is about how far the frames' timestamps are ahead of the times within them. The author of an index measures
+	// it.
 	Skew time.Duration
 }
 

@@ -38,7 +38,8 @@ func parseDateRange(list string) (DateRange, error) {
 		case "SCTE35-CMD", "SCTE35-OUT", "SCTE35-IN":
 			valid = hexadecimal.MatchString(value)
 		default:
-			valid = strings.HasPrefix(name, "X-") && (valid || hexadecimal.MatchString(value) || decimal.MatchString(value))
+			valid = valid || hexadecimal.MatchString(value) || decimal.MatchString(value)
+			valid = valid && strings.HasPrefix(name, "X-")
 		}
 		if !valid || r[name] != "" {
 			return r, fmt.Errorf("the attribute %s of a date range is unknown, malformed or repeated", m[0])
@@ -100,9 +101,12 @@ func (p *Playlist) checkDateRanges(f *faults) {
 	}
 	for _, r := range joinDateRanges(f, p.DateRanges) {
 		id := r["ID"]
-		f.unless(r["START-DATE"] != "" && !r.End().Before(r.Start()), "date range %s has no start, or ends before it", id)
-		f.unless(r["DURATION"] == "" || r.End().Sub(r.Start()) == r.seconds("DURATION"), "the duration of date range %s misses its end", id)
-		f.unless(r["SCTE35-IN"] == "" || r["DURATION"]+r["END-DATE"] != "", "date range %s has SCTE35-IN and no end", id)
+		f.unless(r["START-DATE"] != "" && !r.End().Before(r.Start()),
+			"date range %s has no start, or ends before it", id)
+		f.unless(r["DURATION"] == "" || r.End().Sub(r.Start()) == r.seconds("DURATION"),
+			"the duration of date range %s misses its end", id)
+		f.unless(r["SCTE35-IN"] == "" || r["DURATION"]+r["END-DATE"] != "",
+			"date range %s has SCTE35-IN and no end", id)
 		// Not a rule of HLS, but what keeps a sliding window from growing.
 		known := r["DURATION"]+r["END-DATE"]+r["PLANNED-DURATION"] != ""
 		outdated := p.Skipped == 0 && known && p.Segments[0].Date.Sub(r.End()).Seconds() > p.Target+rounding
@@ -110,8 +114,8 @@ func (p *Playlist) checkDateRanges(f *faults) {
 	}
 }
 
-// checkDateRangesAfter demands that no range changes, and that none is removed while it maps to a segment (section 6.2.1). A
-// splice can be withdrawn before it is reached.
+// checkDateRangesAfter demands that no range changes, and that none is removed while it maps to a segment (section
+// 6.2.1). A splice can be withdrawn before it is reached.
 func (p *Playlist) checkDateRangesAfter(f *faults, old *Playlist) {
 	joinDateRanges(f, old.DateRanges, p.DateRanges)
 	last := old.Segments[len(old.Segments)-1]
@@ -121,7 +125,8 @@ func (p *Playlist) checkDateRangesAfter(f *faults, old *Playlist) {
 		mapped := !was.End().Before(start) && was.Start().Before(reached)
 		f.unless(now[id] != nil || !mapped, "date range %s has been removed while it maps to a segment", id)
 	}
-	f.unless(!old.Ended || slices.EqualFunc(p.DateRanges, old.DateRanges, maps.Equal), "date ranges have changed after the end")
+	f.unless(!old.Ended || slices.EqualFunc(p.DateRanges, old.DateRanges, maps.Equal),
+		"date ranges have changed after the end")
 }
 
 func (p *Playlist) dateRangesByID() map[string]DateRange {
@@ -132,8 +137,8 @@ func (p *Playlist) dateRangesByID() map[string]DateRange {
 	return byID
 }
 
-// checkSkipped demands that a merged delta update has the date ranges of the full playlist before it, since the server does not
-// offer CAN-SKIP-DATERANGES (section 6.2.5.1).
+// checkSkipped demands that a merged delta update has the date ranges of the full playlist before it, since the server
+// does not offer CAN-SKIP-DATERANGES (section 6.2.5.1).
 func (p *Playlist) checkSkipped(full *Playlist) (f faults) {
 	p.checkDateRangesAfter(&f, full)
 	return f
@@ -142,13 +147,14 @@ func (p *Playlist) checkSkipped(full *Playlist) (f faults) {
 // noteDateRanges adds those of a version to what was seen. An ID is never used again for another range (section 6.2.1).
 func (r *Rendition) noteDateRanges(p *Playlist) {
 	var wrong faults
-	if r.DateRanges = joinDateRanges(&wrong, r.DateRanges, p.DateRanges); len(wrong) > 0 {
+	r.DateRanges = joinDateRanges(&wrong, r.DateRanges, p.DateRanges)
+	if len(wrong) > 0 {
 		r.v.T.Errorf("%s: %q", r.URL, wrong)
 	}
 }
 
-// compareDateRanges demands that two renditions have had the same attributes for an ID, and at their ends the same ranges where
-// both have media (section 6.2.4).
+// compareDateRanges demands that two renditions have had the same attributes for an ID, and at their ends the same
+// ranges where both have media (section 6.2.4).
 func (r *Rendition) compareDateRanges(other *Rendition) (f faults) {
 	joinDateRanges(&f, r.DateRanges, other.DateRanges)
 	if r.Playlist != nil && other.Playlist != nil && r.Playlist.Ended && other.Playlist.Ended {

@@ -32,8 +32,8 @@ func (s Source) EventsFrom(ctx context.Context, track string, start moq.Start, t
 	return nil
 }
 
-// Events calls take with the objects of a live event timeline, from the oldest that its publisher keeps, until the track or
-// ctx ends. It subscribes again after errors, so objects can be repeated.
+// Events calls take with the objects of a live event timeline, from the oldest that its publisher keeps, until the
+// track or ctx ends. It subscribes again after errors, so objects can be repeated.
 func (s Source) Events(ctx context.Context, track string, take func(EventObject)) {
 	const firstRetry, lastRetry = 50 * time.Millisecond, 2 * time.Second
 	for failures := 1; ; failures++ {
@@ -50,8 +50,9 @@ func (s Source) Events(ctx context.Context, track string, take func(EventObject)
 	}
 }
 
-// APIEvents calls take with the objects that the control API publishes beside a broadcast, one call at a time, until ctx ends.
-// Their publisher comes, goes and is replaced. The caller drops repeats, and the records for which [OfRun] is false.
+// APIEvents calls take with the objects that the control API publishes beside a broadcast, one call at a time, until
+// ctx ends. Their publisher comes, goes and is replaced. The caller drops repeats, and the records for which [OfRun] is
+// false.
 func APIEvents(ctx context.Context, origin *moq.Origin, broadcast string, take func(EventObject)) {
 	followSide(ctx, origin, sidepath.Events.Path(broadcast), func(ctx context.Context, s Source) {
 		// If one publisher has ended the track, its successor can have the same route.
@@ -63,7 +64,8 @@ func APIEvents(ctx context.Context, origin *moq.Origin, broadcast string, take f
 	})
 }
 
-// OfRun reports whether a record of the control API is for the run that a broadcast's catalog names; "" = it names none.
+// OfRun reports whether a record of the control API is for the run that a broadcast's catalog names; "" = it names
+// none.
 func OfRun(r events.Record, run string) bool {
 	e, ok := r.Event()
 	return ok && e.Run == run

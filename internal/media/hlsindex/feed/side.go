@@ -7,8 +7,9 @@ import (
 	"github.com/moqmesh/moqmesh/moq"
 )
 
-// followSide follows the announcement of a side path until ctx ends. It calls read at once, and again whenever the path has
-// another publisher or none. The source is zero if there is none. The context of read ends when its source is outdated.
+// followSide follows the announcement of a side path until ctx ends. It calls read at once, and again whenever the path
+// has another publisher or none. The source is zero if there is none. The context of read ends when its source is
+// outdated.
 func followSide(ctx context.Context, origin *moq.Origin, path string, read func(context.Context, Source)) {
 	reader := moq.Reader{Hidden: true}
 	w := origin.Watch(path, reader)
