@@ -43,7 +43,7 @@ func (p *publisher) dataTrack(name string) (w *moq.TrackWriter, send func(text s
 func (r *rig) newest(path, track string) []byte {
 	r.t.Helper()
 	frames, _ := r.watch(r.replay(path), track)
-	time.Sleep(time.Second)
+	time.Sleep(3 * time.Second) // a reader waits 1 s for groups before its first, and again if that expires meanwhile
 	all := frames()
 	if len(all) == 0 {
 		r.t.Fatalf("%s has nothing of the track %s", path, track)
