@@ -235,15 +235,16 @@ func tryLayout(t *testing.T, seed uint64) {
 // checkFetch fetches a group at the last relay, and at a new one behind it.
 func (c *chain) checkFetch(v moqt.Version, group uint64, sent []item) {
 	want := those(sent, func(o item) bool { return o.group == group && o.status == moqt.StatusNormal })
-	for i, o := range want {
-		if want[i].endsGroup = false; o.datagram && v <= moqt.Draft15 {
-			want[i].datagram, want[i].subgroup = false, o.id
-		}
-	}
+	want = asFetched(want, v)
 	warm := c.last()
 	c.link(c.addRelay(), warm, defaultLink)
 	for i, at := range []*side{warm, c.last()} {
 		got, fin := c.fetch(at, v, group, 0)
+		for _, p := range c.histories {
+			if len(p.asked) > 0 { // the objects after a gap come from the publisher, as its draft has them
+				got, want = asFetched(got, p.v), asFetched(want, p.v)
+			}
+		}
 		if sameObjects(c.t, fmt.Sprint("fetch ", i), got, want); !fin {
 			c.t.Errorf("fetch %d does not end with FIN", i)
 		}
