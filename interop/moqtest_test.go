@@ -40,7 +40,8 @@ func (k testTrack) namespace() []string {
 		property = 0x1c00
 	}
 	return strings.Fields(fmt.Sprintln("moq-test-00", k.mapping, k.firstGroup, k.firstID, k.lastGroup(),
-		k.firstID+(k.objects-1)*k.idStep, k.objects, k.size, k.size/2+1, pause, k.groupStep, k.idStep, markers, property, property, 0))
+		k.firstID+(k.objects-1)*k.idStep, k.objects, k.size, k.size/2+1, pause, k.groupStep, k.idStep,
+		markers, property, property, 0))
 }
 
 // testCase is a request for such a track.
@@ -63,7 +64,9 @@ func testCases() (cases []testCase) {
 		{"markers", testTrack{groups: 3, groupStep: 1, objects: 5, idStep: 1, size: 100, markers: true}},
 		{"properties", testTrack{groups: 2, groupStep: 1, objects: 4, idStep: 1, size: 900, properties: true}},
 		{"late start", testTrack{firstGroup: 7, groups: 3, groupStep: 1, firstID: 3, objects: 4, idStep: 1, size: 10}},
-		{"gaps", testTrack{firstGroup: 2, groups: 4, groupStep: 5, objects: 4, idStep: 3, size: 10, markers: true, properties: true}},
+		{"gaps", testTrack{
+			firstGroup: 2, groups: 4, groupStep: 5, objects: 4, idStep: 3, size: 10, markers: true, properties: true,
+		}},
 	}
 	n := 0
 	for mapping, stream := range []string{"groups", "objects", "layers", "datagrams"} {
@@ -167,7 +170,9 @@ func (c testCase) compare(t *testing.T, direct, relayed testResult) {
 	want := slices.Clone(direct.Objects)
 	if c.Request == "next" {
 		// The relay may have objects by the time that it answers. It then names the largest, and starts after that.
-		want = slices.DeleteFunc(want, func(o testObject) bool { return slices.Compare([]int{o.Group, o.ID}, relayed.After[:]) <= 0 })
+		want = slices.DeleteFunc(want, func(o testObject) bool {
+			return slices.Compare([]int{o.Group, o.ID}, relayed.After[:]) <= 0
+		})
 	}
 	if c.To[1] > 0 {
 		// The publisher takes the end of a range for its last object, and so sends one more than was asked for.

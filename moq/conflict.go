@@ -9,8 +9,8 @@ import (
 // Transport demands that the track ends (draft 23, 7.1).
 var ErrConflict = fmt.Errorf("copies of an object differ: %w", ErrMalformed)
 
-// conflictWith returns the error for a copy that differs from the one in a subgroup. If that came over another route, the
-// publisher may have changed, and only the stream ends.
+// conflictWith returns the error for a copy that differs from the one in a subgroup. If that came over another route,
+// the publisher may have changed, and only the stream ends.
 func (w *GroupWriter) conflictWith(sub *Group) error {
 	if sub.sub.feed == w.feed {
 		return ErrConflict
@@ -18,8 +18,8 @@ func (w *GroupWriter) conflictWith(sub *Group) error {
 	return ErrMalformed
 }
 
-// checkCopyLocked checks payload against what another stream has stored of the same object, so that no object is made of two
-// different copies. p comes before the w.left bytes that are still missing.
+// checkCopyLocked checks payload against what another stream has stored of the same object, so that no object is made
+// of two different copies. p comes before the w.left bytes that are still missing.
 func (w *GroupWriter) checkCopyLocked(p []byte) error {
 	in := w.stream.in
 	data := in.storage()

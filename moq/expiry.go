@@ -38,8 +38,8 @@ func (t *Track) supersededLocked(g *Group, budget uint64) bool {
 	return at >= reach && at-reach >= budget
 }
 
-// recentLocked reports whether the last object of a superseded group is less than budget behind the live edge. MoQ Transport
-// lets groups grow side by side.
+// recentLocked reports whether the last object of a superseded group is less than budget behind the live edge. MoQ
+// Transport lets groups grow side by side.
 func (t *Track) recentLocked(g *Group, budget uint64) bool {
 	set := g.set
 	if g.sub != nil {

@@ -5,8 +5,8 @@ import (
 	"slices"
 )
 
-// A reader of objects must learn of a subgroup that it never gets, because MoQ Transport allows gaps in all ids. So a track
-// remembers which subgroups it has refused or removed, and each subscription collects those that it has missed.
+// A reader of objects must learn of a subgroup that it never gets, because MoQ Transport allows gaps in all ids. So a
+// track remembers which subgroups it has refused or removed, and each subscription collects those that it has missed.
 
 // maxOmissions is how many groups with a missed subgroup are remembered. Earlier ones are then reported by later ones.
 const maxOmissions = 64

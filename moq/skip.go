@@ -1,7 +1,7 @@
 package moq
 
-// SkipToNow makes a reader that has paused continue with what arrives from now on. A reader of objects gets cursors for the
-// rest of the subgroups and groups that are still open. The other results are those of [Track.LargestObject], or of
+// SkipToNow makes a reader that has paused continue with what arrives from now on. A reader of objects gets cursors for
+// the rest of the subgroups and groups that are still open. The other results are those of [Track.LargestObject], or of
 // [Track.Largest] for a reader of frames, at the same moment.
 func (s *Subscription) SkipToNow() (open []GroupReader, sequence uint64, id int, ok bool) {
 	t := s.t

@@ -3,8 +3,9 @@
     python moqtest_aiomoqt.py origin DRAFT RELAY_URL PORT CERT KEY
     python moqtest_aiomoqt.py view DRAFT URL TRACK CASES
 
-origin serves the tracks of draft-afrind-moq-test on a port of its own, and to a relay. view makes the requests in CASES, a
-JSON list, and writes a line of JSON for each. The publisher ignores track names, so a new TRACK is one that no relay has.
+origin serves the tracks of draft-afrind-moq-test on a port of its own, and to a relay. view makes the requests in
+CASES, a JSON list, and writes a line of JSON for each. The publisher ignores track names, so a new TRACK is one that
+no relay has.
 """
 
 import asyncio
@@ -24,7 +25,9 @@ PATIENCE = 10  # seconds
 
 def client(url, draft):
     peer = parse_relay_url(url)
-    return MOQTClient(peer.host, peer.port, path=peer.path or "", use_quic=True, verify_tls=False, supported_drafts=int(draft))
+    return MOQTClient(
+        peer.host, peer.port, path=peer.path or "", use_quic=True, verify_tls=False, supported_drafts=int(draft)
+    )
 
 
 async def origin(draft, url, port, cert, key):
@@ -68,7 +71,9 @@ async def subscribe(session, namespace, track, case):
         changed.set()
 
     start = FilterType.LATEST_OBJECT if case["Request"] == "next" else FilterType.ABSOLUTE_START
-    ok = await session.subscribe(namespace, track, filter_type=start, wait_response=True, on_object=on_object, on_done=on_done)
+    ok = await session.subscribe(
+        namespace, track, filter_type=start, wait_response=True, on_object=on_object, on_done=on_done
+    )
     after = (-1, -1)
     if start == FilterType.LATEST_OBJECT and ok.largest_group_id is not None:
         after = (ok.largest_group_id, ok.largest_object_id)

@@ -55,7 +55,8 @@ func (s *Session) serveFetch(ctx context.Context, x exchange, m moqt.Fetch) erro
 // errNoSubscription: the subscription that a fetch refers to does not exist.
 var errNoSubscription = errors.New("no such subscription")
 
-// fetchStandalone sends a range of the track that the request names. revoke is called if the peer loses the right to it.
+// fetchStandalone sends a range of the track that the request names. revoke is called if the peer loses the right to
+// it.
 func (s *Session) fetchStandalone(ctx context.Context, m moqt.Fetch, p *fetchReply, revoke func()) error {
 	b, suffix, err := s.find(ctx, m.Track.Namespace)
 	if err != nil {
@@ -121,7 +122,9 @@ func (s *Session) fetchOK(id uint64, m moqt.Fetch, a fetchrange.Answer, frames b
 
 // fetchErrors has the errors of package fetchrange that a request code stands for.
 var fetchErrors = [][2]error{
-	{fetchrange.ErrInvalid, errRange}, {fetchrange.ErrUnsupported, errUnsupported}, {fetchrange.ErrMandatory, errMandatory},
+	{fetchrange.ErrInvalid, errRange},
+	{fetchrange.ErrUnsupported, errUnsupported},
+	{fetchrange.ErrMandatory, errMandatory},
 }
 
 // withFetchError makes an error that is one of such a pair also the other.

@@ -185,7 +185,8 @@ func (s *Session) answerOf(ok moqt.FetchOK) (a fetchrange.Answer, err error) {
 		return a, fmt.Errorf("the track needs property %#x: %w", id, errMandatory)
 	}
 	a.End, a.EndOfTrack = locationOf(ok.End), ok.EndOfTrack
-	if a.Properties, err = properties.OfTrack(ok.Properties); err != nil {
+	a.Properties, err = properties.OfTrack(ok.Properties)
+	if err != nil {
 		s.peer.Counters().Limited.Over(core.LimitOther)
 		return a, fmt.Errorf("%w: %w", errTooMuch, err)
 	}

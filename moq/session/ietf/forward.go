@@ -9,7 +9,8 @@ import (
 	"github.com/moqmesh/moqmesh/moq/wire/moqt"
 )
 
-// forwarding is what updates have made of a subscription's Forward State. Joining fetches read it on their own goroutines.
+// forwarding is what updates have made of a subscription's Forward State. Joining fetches read it on their own
+// goroutines.
 type forwarding struct {
 	mu      sync.Mutex // guards what follows
 	state   moqt.Optional[bool]
@@ -25,8 +26,8 @@ func (u *subscription) forwardsLocked() bool {
 	return !u.m.Params.Forward.OK || u.m.Params.Forward.V
 }
 
-// setForward applies the FORWARD of an update, which can be absent. It returns the largest object. If the subscription is
-// resumed, exactly the objects that arrive after that are sent.
+// setForward applies the FORWARD of an update, which can be absent. It returns the largest object. If the subscription
+// is resumed, exactly the objects that arrive after that are sent.
 func (u *subscription) setForward(forward moqt.Optional[bool]) place {
 	f, t := &u.forwarding, u.v.Track()
 	f.mu.Lock()
@@ -54,7 +55,8 @@ func (u *subscription) setForward(forward moqt.Optional[bool]) place {
 	return at
 }
 
-// resumeWait is how long a joining fetch waits for an update that resumes its subscription, which it may have overtaken.
+// resumeWait is how long a joining fetch waits for an update that resumes its subscription, which it may have
+// overtaken.
 const resumeWait = 250 * time.Millisecond
 
 // joiningLocation returns where a joining fetch ends. From draft 17 on it is absent while the subscription is paused.

@@ -62,7 +62,8 @@ func TestMustJoinOnlyWhileForwarding(t *testing.T) {
 			return
 		}
 		join := func(id uint64) moqt.Message { return moqt.Fetch{RequestID: id, Kind: moqt.FetchRelativeJoining} }
-		r.viewer.subscribe(moqt.Params{Forward: moqt.Some(false), Filter: moqt.Some(moqt.Filter{Kind: moqt.FilterNextObject})})
+		next := moqt.Filter{Kind: moqt.FilterNextObject}
+		r.viewer.subscribe(moqt.Params{Forward: moqt.Some(false), Filter: moqt.Some(next)})
 		r.accept(moqt.SubscribeOK{Params: moqt.Params{Largest: moqt.Some(moqt.Location{Group: 1})}})
 		r.publisher.uni(object(r.v, scriptedAlias, 2, "a"))
 		r.viewer.ask(join)

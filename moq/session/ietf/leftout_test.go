@@ -167,7 +167,8 @@ func TestViewerLearnsOfWhatANarrowLineLeavesOut(t *testing.T) {
 
 func TestMustEndTracksWithConflictingCopies(t *testing.T) {
 	for name, second := range map[string]item{
-		"size": {payload: "ab"}, "payload": {payload: "b"}, "subgroup": {subgroup: 3, payload: "a"}, "the same": {payload: "a"},
+		"size": {payload: "ab"}, "payload": {payload: "b"}, "subgroup": {subgroup: 3, payload: "a"},
+		"the same": {payload: "a"},
 	} {
 		t.Run(name, func(t *testing.T) {
 			throughRelays(t, func(t *testing.T, c *chain) {
@@ -217,7 +218,8 @@ func TestDatagramsThatOvertakeTheAnswer(t *testing.T) {
 				pass(2 * time.Millisecond)
 			}
 			pass(time.Second)
-			if largest := answerAs[moqt.SubscribeOK](viewer.speaker).Params.Largest; largest.OK && filter.Kind == moqt.FilterNextObject {
+			largest := answerAs[moqt.SubscribeOK](viewer.speaker).Params.Largest
+			if largest.OK && filter.Kind == moqt.FilterNextObject {
 				sent = sent[largest.V.Object+1:]
 			}
 			sameObjects(t, "the viewer", viewer.objects(), sent)

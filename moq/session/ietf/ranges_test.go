@@ -295,7 +295,8 @@ func (c *chain) stallFetch(f moqt.Filter, order moqt.GroupOrder) (read func() *h
 	}
 }
 
-// Viewers who read nothing hold the publisher back, but neither its live objects nor each other. They get everything later.
+// Viewers who read nothing hold the publisher back, but neither its live objects nor each other. They get everything
+// later.
 func TestSlowViewersHoldARangeBack(t *testing.T) {
 	throughRelays(t, func(t *testing.T, c *chain) {
 		const size = 50_000
@@ -330,7 +331,8 @@ func TestSlowViewersHoldARangeBack(t *testing.T) {
 			b := stream.said.Bytes()
 			_, n, err := moqt.ParseFetchHeader(b, moqt.Draft22)
 			check(t, err)
-			sameObjects(t, fmt.Sprint("viewer ", i), viewer.parseFetched(b[n:], orders[i]), selected(objects, between(0, 59), orders[i]))
+			want := selected(objects, between(0, 59), orders[i])
+			sameObjects(t, fmt.Sprint("viewer ", i), viewer.parseFetched(b[n:], orders[i]), want)
 			if !stream.fin.Load() {
 				t.Errorf("viewer %d gets no FIN", i)
 			}
@@ -352,8 +354,8 @@ func (s *sender) uniOf(o item) {
 	}
 }
 
-// TestRandomRanges fetches long and sparse ranges of the layouts of TestRandomLayouts. The relays have seen the last groups,
-// or none.
+// TestRandomRanges fetches long and sparse ranges of the layouts of TestRandomLayouts. The relays have seen the last
+// groups, or none.
 func TestRandomRanges(t *testing.T) {
 	seeds := uint64(60)
 	switch {
@@ -402,7 +404,8 @@ func tryRanges(t *testing.T, seed uint64) {
 		t.Logf("%+v in order %d", f, order)
 		viewer := c.fetchRange(c.last(), down, f, moqt.Params{GroupOrder: order})
 		got, fin := viewer.fetchedObjects(order)
-		if sameObjects(t, "the fetch", asFetched(got, min(up, down)), asFetched(selected(objects, f, order), min(up, down))); !fin {
+		sameObjects(t, "the fetch", asFetched(got, min(up, down)), asFetched(selected(objects, f, order), min(up, down)))
+		if !fin {
 			t.Errorf("the fetch does not end with FIN; it is answered with %+v", viewer.answers())
 		}
 	}
@@ -444,7 +447,8 @@ func randomRange(r *rand.Rand, objects []item) moqt.Filter {
 // asFetched removes from objects what a fetch does not carry in a draft.
 func asFetched(objects []item, v moqt.Version) []item {
 	for i, o := range objects {
-		if objects[i].endsGroup = false; o.datagram && v <= moqt.Draft15 {
+		objects[i].endsGroup = false
+		if o.datagram && v <= moqt.Draft15 {
 			objects[i].datagram, objects[i].subgroup = false, o.id
 		}
 	}

@@ -12,8 +12,8 @@ import (
 	"github.com/moqmesh/moqmesh/moq/wire/lite"
 )
 
-// streamFetchRange requests a range of objects from another of our relays; docs/reference/objects.md has its format. It is
-// used if the SETUP of both sides has Ranges.
+// streamFetchRange requests a range of objects from another of our relays; docs/reference/objects.md has its format. It
+// is used if the SETUP of both sides has Ranges.
 const streamFetchRange lite.BidiStream = 0x2d78
 
 // longestFill is longer than any relay waits for a source.
@@ -49,7 +49,8 @@ func decodeRangeRequest(body []byte, enc wire.Encoding) (m rangeRequest, err err
 	return m, r.Close()
 }
 
-// rangeRefusals has the errors that no stream code stands for. The status of an answer is 0, or 1 more than an index here.
+// rangeRefusals has the errors that no stream code stands for. The status of an answer is 0, or 1 more than an index
+// here.
 var rangeRefusals = []error{fetchrange.ErrInvalid, fetchrange.ErrMandatory, fetchrange.ErrUnsupported}
 
 // statusRefused is the status of an answer that a publisher's refusal follows.
@@ -75,7 +76,8 @@ func parseRangeAnswer(b []byte, _ lite.Version) (m rangeAnswer, n int, err error
 	}
 	m.status, m.EndOfTrack = r.Uint8(), r.Bool()
 	m.End.Group, m.End.ID = r.Varint(), r.Varint()
-	if m.Properties, err = properties.ReadTrack(r.Rest()); err != nil {
+	m.Properties, err = properties.ReadTrack(r.Rest())
+	if err != nil {
 		return m, 0, fmt.Errorf("%w: %w", moq.ErrMalformed, err)
 	}
 	return m, n, r.Close()

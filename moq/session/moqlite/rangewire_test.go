@@ -13,8 +13,10 @@ import (
 // FuzzRangeWire: whatever is accepted is the same after it has been passed on.
 func FuzzRangeWire(f *testing.F) {
 	end := fetchrange.Location{Group: 9000, ID: fetchrange.Last}
-	f.Add(rangeRequest{"live/cam", "video", fetchrange.Request{To: end, Backward: true, Limited: true}}.append(nil, wire.QUIC)[1:])
-	f.Add(rangeAnswer{Answer: fetchrange.Answer{End: end, Properties: moq.TrackProperties{Encoded: "\x04\x01"}}}.append(nil))
+	request := fetchrange.Request{To: end, Backward: true, Limited: true}
+	answer := fetchrange.Answer{End: end, Properties: moq.TrackProperties{Encoded: "\x04\x01"}}
+	f.Add(rangeRequest{"live/cam", "video", request}.append(nil, wire.QUIC)[1:])
+	f.Add(rangeAnswer{Answer: answer}.append(nil))
 	f.Add(appendRangeObject(nil, 1000, ingress.ObjectHeader{Object: moq.Object{ID: 3, Subgroup: 1}, Size: 5}))
 	f.Fuzz(func(t *testing.T, b []byte) {
 		same := func(got, want any, err error) {

@@ -14,8 +14,8 @@ const (
 	noticeTime = 100 * time.Millisecond
 )
 
-// reportMissed tells the peer of subgroups that it does not get, with a stream that is reset after its header (draft 23,
-// 11.3.2). It returns true until all have been reported.
+// reportMissed tells the peer of subgroups that it does not get, with a stream that is reset after its header (draft
+// 23, 11.3.2). It returns true until all have been reported.
 func (v *Delivery) reportMissed() (pending bool) {
 	if !v.objects || v.paused.Load() {
 		return false
@@ -52,7 +52,8 @@ func (v *Delivery) notify(stream core.SendStream, r moq.GroupReader) {
 	})
 }
 
-// giveUp resets a group that is held up. Its header may not have arrived, and a relay needs that to tell its own viewers.
+// giveUp resets a group that is held up. Its header may not have arrived, and a relay needs that to tell its own
+// viewers.
 func (v *Delivery) giveUp(g *groupSender, code core.StreamCode) {
 	reset(v.sender.counters.Load(), g.unread())
 	g.stream.Reset(code)

@@ -1,7 +1,7 @@
 // Package fetchrange answers a FETCH of MoQ Transport for a range of objects, for viewers and for other relays.
 //
-// Cached groups come from the track. What is missing goes upstream as one request if the source is a [Source], and group
-// by group otherwise. A fetch returns nil only if everything that it has left out is known not to exist.
+// Cached groups come from the track. What is missing goes upstream as one request if the source is a [Source], and
+// group by group otherwise. A fetch returns nil only if everything that it has left out is known not to exist.
 package fetchrange
 
 import (

@@ -17,8 +17,8 @@ const (
 	maxAbsent = 1024
 )
 
-// sendRange sends the range of a track: cached groups from there, and everything from the first missing group to the last
-// from the source.
+// sendRange sends the range of a track: cached groups from there, and everything from the first missing group to the
+// last from the source.
 func (f *Fetch) sendRange(ctx context.Context) error {
 	if f.single() {
 		return f.sendGroup(ctx, f.From.Group)

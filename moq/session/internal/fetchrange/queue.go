@@ -31,8 +31,8 @@ const (
 // Window is what the ranges from one session share. The zero value is ready.
 //
 // A stream that is not read keeps a part of the connection's flow control credit, and two of them can keep all of it,
-// which would stop the live tracks. So only one request at a time is held back by flow control. The others are cancelled
-// when their queue is full, and made again for the rest.
+// which would stop the live tracks. So only one request at a time is held back by flow control. The others are
+// cancelled when their queue is full, and made again for the rest.
 type Window struct {
 	held   atomic.Bool  // a request leaves data unread
 	queued atomic.Int64 // bytes in all queues
@@ -40,7 +40,8 @@ type Window struct {
 
 var (
 	errSuspended = errors.New("suspended for a slow viewer")
-	errFull      = fmt.Errorf("too much waits for slow viewers: %w", &core.StreamError{Code: core.StreamOverloaded, Coded: true})
+	errFull      = fmt.Errorf("too much waits for slow viewers: %w",
+		&core.StreamError{Code: core.StreamOverloaded, Coded: true})
 )
 
 type entryKind uint8
