@@ -158,6 +158,7 @@ func (w *world) check() {
 		a.advance()
 		all = append(all, a.tokens...)
 	}
+	w.addEvents()
 	_ = w.try(slices.DeleteFunc(slices.Clone(all), func(c *credential) bool { return c.publisher || !c.valid() })...) // while the change is on its way
 	testproc.Eventually(w.t, "the programs agree with the model", func() error {
 		if err := errors.Join(w.informed(), w.compareRecordings()); err != nil {
@@ -172,6 +173,7 @@ func (w *world) check() {
 		return w.try(all...)
 	})
 	w.tryFleetCalls(all)
+	w.tryAddingEvents(all)
 	if w.joined != nil {
 		testproc.Eventually(w.t, "the joined relay gets what the model says", w.tryJoinedRelay)
 	}

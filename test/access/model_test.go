@@ -45,6 +45,7 @@ type show struct {
 	name, run string
 	by        *credential
 	stopped   bool
+	hasEvent  bool            // the API has added one to it
 	recorded  bool            // a run of it has to exist
 	runs      map[string]bool // that were ever listed; false = deleted on purpose
 
@@ -93,6 +94,9 @@ func (c *credential) watches(s *show) bool {
 func (c *credential) adapts(s *show) bool {
 	return c.watches(s) && s.stream().transcode && s.name == s.stream().name
 }
+
+// getsEvents: "The call adds an event to the broadcast with the stream's own name. Whoever may watch that gets it."
+func (c *credential) getsEvents(s *show) bool { return c.watches(s) && s.name == s.stream().name }
 
 // getsHLS: "With unless_limited, a stream with seats gets no HLS."
 func (c *credential) getsHLS() bool { return !c.stream.seats }

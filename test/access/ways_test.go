@@ -67,6 +67,11 @@ func (c *connection) sees(path string) bool {
 
 // catalog subscribes to the catalog at a path, whether that was announced or not; "" = there is none.
 func (c *connection) catalog(ctx context.Context, path string) string {
+	return c.firstFrame(ctx, path, "catalog.json")
+}
+
+// firstFrame does the same for any track.
+func (c *connection) firstFrame(ctx context.Context, path, track string) string {
 	if c.client == nil {
 		return ""
 	}
@@ -74,7 +79,7 @@ func (c *connection) catalog(ctx context.Context, path string) string {
 	defer cancel()
 	b := moq.NewBroadcast(c.origin.Cache(), c.client.Engine.(interface{ Source(string) moq.Source }).Source(path))
 	defer b.Close(moq.ErrClosed)
-	for f, err := range client.Frames(ctx, b, moq.TrackKey{Name: "catalog.json"}, moq.SubscribeOptions{}) {
+	for f, err := range client.Frames(ctx, b, moq.TrackKey{Name: track}, moq.SubscribeOptions{}) {
 		if err == nil {
 			return string(f.Payload)
 		}
@@ -146,9 +151,11 @@ func (t *trial) tryLive(s *show, announced []string) {
 	shows := func(way, answer string) bool { return t.own(way, s, strings.Contains(answer, s.run)) }
 	t.expect("live", path, shows("live", t.session.catalog(t.t.Context(), path)), c.watches(s))
 	t.expect("renditions", path, shows("renditions", t.session.catalog(t.t.Context(), path+renditions)), c.adapts(s))
+	t.expect("events", path, shows("events", t.session.firstFrame(t.t.Context(), path+eventsPath, "events")), c.getsEvents(s))
 	// An HLS server keeps the end of a show for its viewers.
 	playlist := get(t.hls+"/"+path+"/"+s.run+"/video/media.m3u8", c.jwt)
 	kept := t.own("live HLS", s, playlist != "")
+	t.judgeDateRanges(s, playlist)
 	if !s.live() {
 		for _, next := range s.stream().account.shows {
 			// After a restart the playlist goes on with the next show, whatever becomes of this one's recording.
