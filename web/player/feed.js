@@ -10,6 +10,9 @@ import { gap } from "./schedule.js";
 /** Where the control API publishes the events of a broadcast. @param {string} path */
 const apiPath = (path) => (path ? `${path}/.events.hang` : ".events.hang");
 
+/** Data goes before audio and video, so that it is there when its frame is. */
+const PRIORITY = 210;
+
 /** The first and the longest pause before a track that was not there is asked for again. */
 const PAUSE = 1000, LONGEST_PAUSE = 4000;
 
@@ -33,7 +36,7 @@ const FAR = 40_000, NEAR = 10_000;
  * @property {{ position: number, index(track: string): import("../media/replay.js").DataIndex } | null} recording */
 
 /** @type {OpenReader} */
-const openReader = (path, track, options) => new MessageReader(path, track, options);
+const openReader = (path, track, options) => new MessageReader(path, track, { ...options, priority: PRIORITY });
 
 export class Feed {
   /** The last frame that was taken; null = none. @type {Cursor | null} */
