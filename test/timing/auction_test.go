@@ -123,8 +123,15 @@ func judgeAuction(t *testing.T, p testbrowser.Page, phase, state string, lines i
 	if slices.Max(offsets) > limit {
 		t.Errorf("%s: want at most %d ms, got %.0f", phase, limit, offsets)
 	}
-	first, last := frames[0], frames[len(frames)-1]
-	if passed := 1000 * (last.MediaTime - first.MediaTime); passed < 25*float64(last.Number-first.Number) {
-		t.Errorf("%s: mediaTime has advanced by %.0f ms from frame %d to %d", phase, passed, first.Number, last.Number)
+	// A video element reports a frame up to one refresh after it has appeared, so single steps of mediaTime can be off.
+	const span = 6
+	var steps []float64
+	for i := span; i < len(frames); i++ {
+		if from, to := frames[i-span], frames[i]; to.Number > from.Number {
+			steps = append(steps, 1000*(to.MediaTime-from.MediaTime)/float64(to.Number-from.Number))
+		}
+	}
+	if step := testtiming.Median(steps); step < 25 || step > 50 {
+		t.Errorf("%s: mediaTime advances by %.0f ms with each frame, want about 33", phase, step)
 	}
 }
