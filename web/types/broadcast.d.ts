@@ -12,15 +12,20 @@ export class Broadcast {
     hop: number;
     name: string;
     /** Adds a track. @param {string} name
-     * @param {{ timescale: number, priority?: number, maxAge?: number }} info timescale: units of timestamps in a second;
-     *   priority: 0 to 255, higher is more urgent; maxAge: for how long relays keep a group, in milliseconds */
-    track(name: string, { timescale, priority, maxAge }: {
-        timescale: number;
+     * @param {{ timescale?: number, priority?: number, maxAge?: number, maxBytes?: number }} [info] timescale: units of
+     *   timestamps in a second; priority: 0 to 255, higher is more urgent; maxAge: for how long the page and relays keep a
+     *   group, in milliseconds; maxBytes: how much the page keeps at most, but always the two newest groups */
+    track(name: string, { timescale, priority, maxAge, maxBytes }?: {
+        timescale?: number;
         priority?: number;
         maxAge?: number;
+        maxBytes?: number;
     }): TrackWriter;
     /** Ends all tracks and withdraws the broadcast. Resolves when its relays know, or do not listen. */
     close(): Promise<void>;
+    /** Ends all tracks, and resolves with true when a relay has been connected for a second without asking for any.
+     * @param {() => boolean} connected @param {number} timeout after which it resolves with false, in milliseconds */
+    drain(connected: () => boolean, timeout: number): Promise<boolean>;
     /** Resolves at the next request over a transport. A relay sends its first when it has accepted the session.
      * @param {object} transport @returns {Promise<void>} */
     asked(transport: object): Promise<void>;
@@ -31,13 +36,13 @@ export class Broadcast {
 }
 /** A track that is published. Groups are written in order. */
 export class TrackWriter {
-    /** @param {{ timescale: number, priority: number, maxAge: number }} info */
+    /** @param {{ timescale: number, priority: number, maxAge: number }} info @param {number} [maxBytes] of the groups that it keeps */
     constructor(info: {
         timescale: number;
         priority: number;
         maxAge: number;
-    });
-    /** The newest, which relays can still ask for. */
+    }, maxBytes?: number);
+    /** Those that relays can still ask for, the oldest first. @type {GroupWriter[]} */
     groups: GroupWriter[];
     over: boolean;
     /** Rings with each group, frame and end. */
@@ -47,12 +52,16 @@ export class TrackWriter {
         priority: number;
         maxAge: number;
     };
+    /** Publishes a message, as a group of its own. It throws if the track is closed.
+     * @param {Uint8Array | string} payload that nobody changes any more; text is sent as UTF-8
+     * @param {number} [timestamp] in units of the timescale; by default the time since 1970 */
+    write(payload: Uint8Array | string, timestamp?: number): void;
     /** Ends the group before, and begins another. @param {number} [sequence] higher than those before */
     group(sequence?: number): GroupWriter;
     /** The sequence of the next group. */
     get next(): number;
-    /** No group follows. */
-    close(): void;
+    /** No group follows. @param {unknown} [failure] what later writes throw */
+    close(failure?: unknown): void;
     #private;
 }
 /** A run of frames. */

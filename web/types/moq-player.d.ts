@@ -86,6 +86,15 @@ export class MoqPlayer extends HTMLElement {
     get audioTrack(): string;
     /** The captions, as a media element lists them. Set a track's mode to "showing" to switch it on. @returns {TextTrackList} */
     get textTracks(): TextTrackList;
+    /** The timestamp of the frame on screen, in seconds on the publisher's clock; without video, that of the audio.
+     * null = there is none, or HLS plays. The event frame tells of each frame. @returns {number | null} */
+    get mediaTime(): number | null;
+    /** The timed events of the broadcast. The result sends "event" for each when its frame is shown, and "gap" where some
+     * may be missing. @returns {import("./player/timed.js").TimedTrack} */
+    timedEvents(): import("./player/timed.js").TimedTrack;
+    /** A track of messages. The result sends "message" for each when its frame is shown, and "gap" where some may be missing.
+     * @param {string} name @returns {import("./player/timed.js").TimedTrack} */
+    dataTrack(name: string): import("./player/timed.js").TimedTrack;
     /** The relays to choose from, as the API lists them. */
     get relays(): import("./chooser/relays.js").Relay[];
     /** What an engineer asks about: the latency (null: unknown), how far behind the newest frame it plays, frames shown, relay,

@@ -27,6 +27,13 @@ export class MoqPublisher extends HTMLElement {
         dropped: number;
         sound: boolean;
     };
+    /** The timestamp that a frame captured now gets, in seconds; null = no video is being published.
+     * @returns {number | null} */
+    get mediaTime(): number | null;
+    /** Adds a timeline of events to this broadcast and to later ones. */
+    timedEvents(): import("./publish/datatracks.js").EventSender;
+    /** Adds a track of messages to this broadcast and to later ones. @param {string} name */
+    dataTrack(name: string): import("./publish/datatracks.js").MessageSender;
     set muted(muted: boolean);
     /** Whether viewers hear silence. */
     get muted(): boolean;

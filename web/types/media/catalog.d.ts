@@ -1,11 +1,13 @@
 /** What can be played of a catalog, the best pictures first.
- * @param {any} catalog @returns {{ video: Rendition[], audio: Rendition[], wall: number | null, run?: string }} wall: the time of
+ * @param {any} catalog @returns {{ video: Rendition[], audio: Rendition[], wall: number | null, run?: string,
+ *   dataTracks?: import("./records.js").ListedTrack[] }} wall: the time of
  *   timestamp 0, in milliseconds since 1970; run: the id under which an archive records it */
 export function read(catalog: any): {
     video: Rendition[];
     audio: Rendition[];
     wall: number | null;
     run?: string;
+    dataTracks?: import("./records.js").ListedTrack[];
 };
 /** Returns a function that tells whether a group of a catalog track is the newest: relays send the newest first.
  * @returns {(now: number, sequence: number) => boolean} */

@@ -42,6 +42,15 @@ export class Film extends EventTarget {
     set suspended(suspended: boolean);
     /** The id under which an archive records it; "" = the publisher does not say. */
     get run(): string;
+    /** The newest catalog of the broadcast. @returns {import("./catalogs.js").Catalog} */
+    get catalog(): import("./catalogs.js").Catalog;
+    /** A text that changes whenever the timestamps may begin anew; "" = no publisher has described its tracks. */
+    get source(): string;
+    /** The newest session, and the path of the broadcast in it; null = there has been none. */
+    get connection(): {
+        session: import("../moq.js").Session;
+        path: string;
+    };
     /** The timestamp of the newest frame, in milliseconds; null: nothing comes. */
     get edge(): number;
     /** The timestamp that is on. The engine counts in those within the frames, which some publishers take from another clock. */

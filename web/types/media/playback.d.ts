@@ -20,6 +20,7 @@ export class Playback {
     until: number;
     /** @returns {number} */
     get position(): number;
+    get replay(): import("./replay.js").Replay;
     get running(): boolean;
     /** @param {boolean} paused */
     set paused(paused: boolean);

@@ -5,9 +5,12 @@
  * @property {string} timeline the name of that track
  * @property {number} start
  * @property {number} end Infinity until it has ended */
+/** The timeline of a data track. absent: the archive has refused it. @typedef {{ timeline: Timeline, absent: boolean }} DataIndex */
 export class Replay {
     /** @param {string} run @param {Pick<typeof import("../chooser/clock.js").clock, "sleep">} clock @param {() => void} changed */
     constructor(run: string, clock: Pick<typeof import("../chooser/clock.js").clock, "sleep">, changed: () => void);
+    /** What the publisher's newest catalog says. @type {import("./catalogs.js").Catalog} */
+    catalog: import("./catalogs.js").Catalog;
     /** The best pictures first. @type {RecordedTrack[]} */
     tracks: RecordedTrack[];
     /** Whether the run is over. */
@@ -25,6 +28,9 @@ export class Replay {
     /** A track's timeline, which is empty until it has arrived. It is followed from the first call on: it can be megabytes.
      * @param {RecordedTrack} track */
     timeline({ timeline: name }: RecordedTrack): Timeline;
+    /** A data track's timeline, which is followed from the first call on, until the connection changes.
+     * @param {string} track @returns {DataIndex} */
+    dataIndex(track: string): DataIndex;
     /** Yields the payloads of a group. Throws as Session.fetch does, and when the connection changes.
      * @param {RecordedTrack} track @param {{ sequence: number }} group @param {AbortSignal} signal */
     fetch({ rendition }: RecordedTrack, group: {
@@ -35,6 +41,8 @@ export class Replay {
     /** Asks the relay for the first group that the recording has from one on.
      * @param {RecordedTrack} track @param {number} start @param {AbortSignal} signal */
     firstFrom({ rendition }: RecordedTrack, start: number, signal: AbortSignal): Promise<number>;
+    /** Its name in the session of the connection. Throws without one. */
+    get path(): string;
     #private;
 }
 /**
@@ -56,5 +64,12 @@ export type RecordedTrack = {
      * Infinity until it has ended
      */
     end: number;
+};
+/**
+ * The timeline of a data track. absent: the archive has refused it.
+ */
+export type DataIndex = {
+    timeline: Timeline;
+    absent: boolean;
 };
 import { Timeline } from "./timeline.js";

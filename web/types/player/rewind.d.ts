@@ -6,6 +6,8 @@ export class Rewind {
     constructor(live: Live, engine: import("../media/film.js").Engine, options: Options);
     /** What plays in place of the live broadcast. @type {Playback | null} */
     playback: Playback | null;
+    /** Is called before the position jumps. played: what played has reached its end, and the viewer has not sought. */
+    moved: (played: boolean) => void;
     /** The ids of the runs that are announced, the oldest first. */
     get runs(): string[];
     /** From when to when the player can seek; null: it cannot. @returns {[number, number] | null} */

@@ -17,6 +17,8 @@ export class Screen {
     captions: EmbeddedCaptions;
     /** Is called for each frame of video that has captions. */
     captioned: () => void;
+    /** Is called for each frame that goes on screen, with its timestamp in milliseconds. */
+    presented: (pts: number) => void;
     film: Film;
     rewind: Rewind;
     /** The qualities of what plays, the best first, and the index of the one that is on. */
@@ -31,6 +33,10 @@ export class Screen {
     };
     /** Whether anything plays. */
     get flows(): boolean;
+    /** How far playback has come, live or in a recording. @returns {import("./playhead.js").Progress} */
+    get progress(): import("./playhead.js").Progress;
+    /** The timestamp of the frame on screen or, without video, of the audio, in milliseconds; null: there is none. */
+    get mediaTime(): number;
     /** Milliseconds from the source to the screen; null: unknown. */
     get latency(): number;
     get behind(): number;

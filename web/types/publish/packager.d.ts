@@ -11,6 +11,12 @@ export class Packager {
     /** Says it again if timestamp 0 was at another time than thought: the source's clock has left ours.
      * @param {number} wall in milliseconds since 1970 */
     correct(wall: number): void;
+    /** Adds a data track or an event timeline, and lists it in the catalogs.
+     * @param {import("../media/records.js").ListedTrack} listed @param {{ timescale: number, priority: number }} info */
+    addDataTrack(listed: import("../media/records.js").ListedTrack, info: {
+        timescale: number;
+        priority: number;
+    }): import("../broadcast.js").TrackWriter;
     /** @param {Chunk} chunk in the order in which it is shown, too: encoders of live pictures look at none that follow */
     picture({ time, key, data }: Chunk): void;
     /** @param {Chunk} chunk */
