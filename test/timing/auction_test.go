@@ -78,7 +78,7 @@ type auctionFrame struct {
 	At, MediaTime float64
 }
 
-// judgeAuction waits until the list has got so many lines since the last seek, and checks them.
+// judgeAuction waits until the list has got so many lines since the last seek whose frames were shown, and checks all.
 func judgeAuction(t *testing.T, p testbrowser.Page, phase, state string, lines int) {
 	t.Helper()
 	const every, hammerEvery, limit = 7, 28, 50 // frames, frames, ms
@@ -89,7 +89,8 @@ func judgeAuction(t *testing.T, p testbrowser.Page, phase, state string, lines i
 			At   float64
 		}
 	}
-	p.Wait(t, fmt.Sprintf(`seen.lines.length >= %d && player.state === %q && seen`, lines, state), &seen)
+	const shown = `seen.lines.filter(({ text }) => seen.frames.some(({ number }) => number == text.match(/\d+/)?.[0]))`
+	p.Wait(t, fmt.Sprintf(`%s.length >= %d && player.state === %q && seen`, shown, lines, state), &seen)
 	// After a seek, the screen keeps an old frame until the first new one.
 	frames := seen.Frames[min(1, len(seen.Frames)):]
 	var bids, sales []int
@@ -103,8 +104,9 @@ func judgeAuction(t *testing.T, p testbrowser.Page, phase, state string, lines i
 		} else {
 			t.Fatalf("%s: the list says %q", phase, line.Text)
 		}
-		// The first bids after a seek are those before its position, and the frame of the last may be still to come.
-		if i := slices.IndexFunc(frames, func(f auctionFrame) bool { return f.Number >= number }); i > 0 {
+		// Not every line has a frame: the first after a seek are from before its position, and Media Source Extensions
+		// show nothing from a hole in the camera's video up to the next key frame.
+		if i := slices.IndexFunc(frames, func(f auctionFrame) bool { return f.Number == number }); i > 0 {
 			offsets = append(offsets, math.Abs(line.At-frames[i].At))
 		}
 	}
@@ -115,7 +117,7 @@ func judgeAuction(t *testing.T, p testbrowser.Page, phase, state string, lines i
 			}
 		}
 	}
-	if len(offsets) < len(seen.Lines)-8 || len(sales) < 2 {
+	if len(offsets) < lines-4 || len(sales) < 2 {
 		t.Fatalf("%s: only %d lines have a frame, and %d are events: %+v", phase, len(offsets), len(sales), seen)
 	}
 	t.Logf("%s: %d lines, median %.1f ms and at most %.1f ms from their frame",
