@@ -45,7 +45,7 @@ func (b *broadcast) checkLiveMarks(t *testing.T) {
 	for track := range timelines {
 		reading.Go(func() {
 			eachPublisher(ctx, origin, b.name, func(f *client.Follower) {
-				for frame := range framesOf(ctx, f, track) {
+				for frame := range framesOf(ctx, f, track, moq.Start{}) {
 					mu.Lock()
 					objects[track] = append(objects[track], frame)
 					mu.Unlock()
@@ -57,7 +57,10 @@ func (b *broadcast) checkLiveMarks(t *testing.T) {
 	reading.Go(func() {
 		eachPublisher(ctx, origin, path, func(f *client.Follower) {
 			if r, ok := firstVideo(ctx, f); ok {
-				videos = append(videos, slices.AppendSeq([][]byte{r.Init}, framesOf(ctx, f, r.Name)))
+				// Like any viewer, it joins a standby at the newest group. Earlier ones would also go to the other
+				// readers that subscribe at that moment.
+				frames := framesOf(ctx, f, r.Name, moq.Start{NoEarlier: len(videos) > 0})
+				videos = append(videos, slices.AppendSeq([][]byte{r.Init}, frames))
 			}
 		})
 	})
@@ -97,9 +100,9 @@ func eachPublisher(ctx context.Context, origin *moq.Origin, path string, read fu
 }
 
 // framesOf yields the payloads of a track. Why it ends does not matter: the judge finds what is missing.
-func framesOf(ctx context.Context, f *client.Follower, track string) func(func([]byte) bool) {
+func framesOf(ctx context.Context, f *client.Follower, track string, start moq.Start) func(func([]byte) bool) {
 	return func(yield func([]byte) bool) {
-		for frame, err := range f.Frames(ctx, track, moq.SubscribeOptions{MaxAge: showTime}) {
+		for frame, err := range f.Frames(ctx, track, moq.SubscribeOptions{MaxAge: showTime, Start: start}) {
 			if err != nil || !yield(frame.Payload) {
 				return
 			}
@@ -108,7 +111,7 @@ func framesOf(ctx context.Context, f *client.Follower, track string) func(func([
 }
 
 func firstVideo(ctx context.Context, f *client.Follower) (video catalog.Rendition, ok bool) {
-	for doc := range framesOf(ctx, f, catalog.HangTrack) {
+	for doc := range framesOf(ctx, f, catalog.HangTrack, moq.Start{}) {
 		if all := (catalog.Documents{Hang: doc}).Renditions(); len(all) > 0 && all[0].Video {
 			return all[0], true
 		}
