@@ -1,6 +1,8 @@
 // Holds events and messages until their frame is shown, and hands out each once, in the order of their times. No clock:
 // times are given, in milliseconds on the video's clock.
 
+import { LINGER } from "../media/records.js";
+
 /** How many items wait at most, and their bytes. Beyond that the earliest is dropped, and a gap says so. */
 export const MAX_ITEMS = 4096, MAX_BYTES = 8 << 20;
 
@@ -29,6 +31,9 @@ const SETTLE = 300;
  * @property {boolean} [unique] its identity outlasts a takeover
  * @property {number} [group] of a message */
 
+/** What is remembered of an item. until: the time up to which it applies, and its publisher repeats it.
+ * @typedef {{ time: number, until: number, source: number }} Seen */
+
 /** late: how long after its time it is handed out. @typedef {{ item: Item, late: number }} Due */
 
 /** @param {string} reason @param {string} track "" = any @param {number} [time] @returns {Item} */
@@ -38,7 +43,7 @@ export class Schedule {
   #waiting = /** @type {Item[]} */ ([]); // by time, and then as they came
   #bytes = 0;
   #overdue = /** @type {Due[]} */ ([]); // handed out first, whatever the time
-  #seen = /** @type {Map<string, { time: number, source: number }>} */ (new Map()); // by identity, the newest last
+  #seen = /** @type {Map<string, Seen>} */ (new Map()); // by identity, the newest last
   #source = 0; // counts the clocks that the video has had
   #start = /** @type {number | null} */ (null); // where the viewer began to watch; null = not yet
   #grace = 0;
@@ -148,13 +153,22 @@ export class Schedule {
     return item;
   }
 
-  /** Another source may use an identity again, so there a repeat also has the same time. @param {Item} item */
-  #repeats({ identity, time, unique = false }) {
+  /** Remembers an item, and returns whether it was known. @param {Item} item */
+  #repeats(item) {
+    const { identity, time, duration = 0 } = item, source = this.#source;
     if (identity === undefined) return false;
-    const known = this.#seen.get(identity);
+    const known = this.#seen.get(identity), repeats = known !== undefined && this.#same(known, item);
     this.#seen.delete(identity);
-    this.#seen.set(identity, { time, source: this.#source });
+    const kept = repeats && known.source === source;
+    this.#seen.set(identity, kept ? known : { time, until: time + duration + LINGER, source });
     if (this.#seen.size > MAX_SEEN) this.#seen.delete(this.#seen.keys().next().value ?? "");
-    return known !== undefined && (unique || known.source === this.#source || known.time === time);
+    return repeats;
+  }
+
+  /** A source may use an identity again once its item no longer applies, and another source at any time. A unique item
+   * that a takeover has moved lies at the start of the new source. @param {Seen} known @param {Item} item */
+  #same(known, { time, unique = false }) {
+    if (known.source === this.#source) return time <= known.until;
+    return known.time === time || unique && time <= (this.#start ?? Infinity) + GRACE + LINGER;
   }
 }

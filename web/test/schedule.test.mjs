@@ -68,6 +68,20 @@ test("at a takeover what was due is delivered, and only true repeats are dropped
   assert.equal(due(schedule, 1000), "reused future");
 });
 
+test("an id names a new event once the earlier one no longer applies", () => {
+  for (const unique of [false, true]) {
+    const schedule = new Schedule();
+    const send = (time, now = time) => {
+      schedule.add(event("goal", time, { duration: 5000, unique }));
+      return due(schedule, now);
+    };
+    assert.deepEqual([send(0), send(15_000), send(15_001)], ["goal", "", "goal"]);
+    assert.deepEqual([send(0, 15_001), send(15_001), send(90_000)], ["", "", "goal"]);
+    schedule.cut(90_000);
+    assert.deepEqual([due(schedule, 0), send(60_000), send(60_000)], ["", "goal", ""], "after a takeover");
+  }
+});
+
 test("the queue is bounded in items and in bytes, and says so once", () => {
   const many = scheduleOf(...Array.from({ length: MAX_ITEMS + 5 }, (_, i) => event(`e${i}`, 100 + i)));
   assert.equal(many.crowded, true);

@@ -133,3 +133,22 @@ func TestReaderRemembersWhatIsRepeated(t *testing.T) {
 		t.Errorf("the reader holds %d identities", n)
 	}
 }
+
+// A writer takes an id again once its event no longer applies, so a reader must not drop it.
+func TestReaderTakesAnIDAgain(t *testing.T) {
+	const duration = 5 * time.Second
+	r := Reader{EventType: EventType}
+	for _, c := range []struct {
+		at    time.Duration
+		fresh bool
+	}{
+		{0, true}, {0, false}, {duration + Linger, false},
+		{duration + Linger + time.Millisecond, true}, {0, false}, {duration + Linger + time.Millisecond, false},
+		{time.Hour, true},
+	} {
+		record, err := Event{ID: "goal", Type: "goal", Duration: duration}.Record(c.at)
+		if fresh := r.Fresh(record); err != nil || fresh != c.fresh {
+			t.Errorf("at %v: fresh is %v, want %v; %v", c.at, fresh, c.fresh, err)
+		}
+	}
+}
