@@ -93,7 +93,9 @@ func TestPlayerEventsFromTheAPI(t *testing.T) {
 	key := f.Call(t, "POST", "/v1/streams/"+stream+"/keys", f.Account, "")["key"]
 	address := fmt.Sprintf("rtmp://%s/live/%s", f.Ingest.Addr, key)
 	testproc.Start(t, "encoder", testmedia.Encoder(t, "600", "-f", "flv", address))
-	token := func() any { return f.Call(t, "POST", "/v1/tokens/viewer", f.Account, `{"stream":"`+stream+`"}`)["token"] }
+	token := func() any {
+		return f.Call(t, "POST", "/v1/tokens/viewer", f.Account, `{"stream":"`+stream+`"}`)["token"]
+	}
 	p := b.OpenURL(t, "events", testmedia.PublisherPage(t))
 	p.Evaluate(t, `delete window.VideoDecoder; import("/moqmesh/moq-player.js").then(() => true)`, nil)
 	addPlayer(t, p, map[string]any{"api": f.API, "token": token()})
