@@ -306,7 +306,7 @@ type plain struct{ http.ResponseWriter }
 func (p *plain) WriteHeader(status int) {
 	p.Header().Set("Content-Type", "application/problem+json")
 	p.ResponseWriter.WriteHeader(status)
-	p.ResponseWriter.Write(problem(status, "no such call").as(codeNoSuchCall).body())
+	_, _ = p.ResponseWriter.Write(problem(status, "no such call").as(codeNoSuchCall).body()) // the caller may have left
 }
 
 func (p *plain) Write(b []byte) (int, error) { return len(b), nil }

@@ -83,7 +83,8 @@ func (w *Writer) Message(now time.Time, track string, payload []byte) error {
 func (t *messageTrack) write(now time.Time, at time.Duration, payload []byte) (err error) {
 	t.advance(now)
 	if t.group == nil {
-		if t.group, err = t.w.Group(t.next); err != nil {
+		t.group, err = t.w.Group(t.next)
+		if err != nil {
 			return err
 		}
 		t.next, t.began, t.frames = t.next+1, now, 0

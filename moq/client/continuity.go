@@ -26,7 +26,8 @@ func (c *continuity) report(g Gap, unordered bool) {
 		if r.First <= g.First {
 			g.First, g.Frame = r.First, r.Frame
 		}
-		if g.Last = max(g.Last, r.Last); r.Reason != GapUnused {
+		g.Last = max(g.Last, r.Last)
+		if r.Reason != GapUnused {
 			g.Reason = r.Reason
 		}
 	}

@@ -206,7 +206,8 @@ func (m *messageRun) publish(url, name string, id, tracks int, opts *client.Opti
 	var ctx context.Context
 	ctx, a.vanish = context.WithCancel(m.ctx)
 	var err error
-	if a.Publisher, err = client.Publish(ctx, url, name, opts); err != nil {
+	a.Publisher, err = client.Publish(ctx, url, name, opts)
+	if err != nil {
 		m.t.Fatal(err)
 	}
 	for i := range tracks {

@@ -56,7 +56,8 @@ func Connect(ctx context.Context, url string, opts *Options, expect ...string) (
 		cfg.Expect = append(cfg.Expect, path)
 	}
 	var err error
-	if s.alive, s.connection, err = stayConnected(ctx, url, cfg, &s.opts); err != nil {
+	s.alive, s.connection, err = stayConnected(ctx, url, cfg, &s.opts)
+	if err != nil {
 		return nil, err
 	}
 	return s, nil
