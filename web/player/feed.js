@@ -202,7 +202,7 @@ export class Feed {
   /** @param {Frame} frame @param {number} time */
   #addMessage({ group, index, payload }, time) {
     const bytes = payload.slice(); // a view would keep the whole buffer behind it
-    const detail = { bytes, get text() { return new TextDecoder().decode(bytes); } };
+    const detail = { bytes, get text() { return new TextDecoder("utf-8", { ignoreBOM: true }).decode(bytes); } };
     const identity = `${group} ${index} ${Math.round(time)}`;
     this.#schedule.add({ type: "message", detail, time, group, identity, size: bytes.length });
   }

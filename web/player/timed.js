@@ -182,13 +182,14 @@ export class Timed {
     return new Feed(track, schedule, { cursor, open: this.#open });
   }
 
-  /** The time at which what has played ends. A live source has reached at least the time of its last message. */
+  /** The time at which what has played ends. A source that is over has reached at least the time of its last message,
+   * although it may have stopped before it had encoded that frame. */
   get #end() {
     const playback = this.#stage?.rewind.playback;
-    if (playback) return Math.min(playback.position + TAIL, playback.until - 1);
+    if (playback && !atEndOfRun(playback)) return Math.min(playback.position + TAIL, playback.until - 1);
     const feeds = [...this.#subscriptions.values()].flatMap(({ feeds }) => [...feeds]);
     const sent = feeds.filter(([name]) => name !== API_EVENTS).map(([, feed]) => feed.newest);
-    return Math.max(this.#reached, ...sent) + TAIL;
+    return Math.max(playback?.position ?? this.#reached, ...sent) + TAIL;
   }
 
   /** How far the viewer has come; null = nothing plays. */
@@ -215,6 +216,12 @@ export class Timed {
 function closeFeeds({ feeds }) {
   for (const feed of feeds.values()) feed.close();
   feeds.clear();
+}
+
+/** Whether a recording has played to the end of its run, and not only to where that went off the air.
+ * @param {import("../media/playback.js").Playback} playback */
+function atEndOfRun({ finished, until, replay }) {
+  return finished && replay.ended && replay.tracks.every(({ end }) => end <= until + TAIL);
 }
 
 /** The event timelines of what plays. Only a recording lists that of the control API.

@@ -220,6 +220,26 @@ test("the last message of a broadcast arrives although its frame does not", asyn
   assert.equal(await p.play(200, { paused: true }), "sold@10200");
 });
 
+test("so it does in a recording, unless the run went on off the air", async () => {
+  for (const [until, end, told] of [[Infinity, 1000, true], [1000, 1040, true], [1000, 9000, false]]) {
+    const p = new Player(null, "bids");
+    p.send("bids", 1400, "last");
+    p.send("events", 1400, [record(1400, "sold"), record(5000, "planned")]);
+    p.seek(0);
+    await p.play(1000);
+    const { playback } = p.rewind;
+    Object.assign(playback.replay, { ended: true, tracks: [{ end: 900 }, { end }] });
+    Object.assign(playback, { until, finished: true });
+    assert.equal(await p.play(200, { paused: true }), told ? "sold@1000 last@1000" : "");
+  }
+});
+
+test("a message keeps a byte order mark", async () => {
+  const p = new Player("bids");
+  p.send("bids", 10_200, "\ufeffa");
+  assert.equal(await p.play(200), "\ufeffa@10200");
+});
+
 test("what is missing or unreadable is reported in its place, unless it was repeated", async () => {
   const p = new Player(null, "bids"), gap = { groups: 1, newPublisher: false };
   p.send("bids", 10_200, "1");
