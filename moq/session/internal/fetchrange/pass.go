@@ -21,7 +21,8 @@ func (f *Fetch) pass(ctx context.Context, source moq.Source, r Request) error {
 	if f.patience() == 0 {
 		return moq.ErrTimeout
 	}
-	keeper := keeper{track: f.track}
+	keeper := keeper{track: f.track, window: ranged.Window()}
+	defer keeper.drop()
 	for todo, resumed := []Request{r}, false; len(todo) > 0; resumed = true {
 		rest, err := f.passOnce(ctx, ranged, todo[0], &keeper)
 		if resumed && errors.Is(err, ErrUnsupported) { // the caller must not start again

@@ -36,6 +36,8 @@ const (
 type Window struct {
 	held   atomic.Bool  // a request leaves data unread
 	queued atomic.Int64 // bytes in all queues
+
+	collected atomic.Int64 // bytes of the groups that keepers have not finished
 }
 
 var (
