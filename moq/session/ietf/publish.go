@@ -6,6 +6,7 @@ import (
 
 	"github.com/moqmesh/moqmesh/internal/route"
 	"github.com/moqmesh/moqmesh/moq"
+	"github.com/moqmesh/moqmesh/moq/session/internal/properties"
 	"github.com/moqmesh/moqmesh/moq/wire/moqt"
 )
 
@@ -32,7 +33,7 @@ func (s *Session) takePublish(ctx context.Context, x exchange, m moqt.Publish) e
 		s.refuse(x, moqt.ForPublish, errUnauthorized)
 		return nil
 	}
-	if _, found := m.Properties.Mandatory(s.v); found {
+	if _, found := properties.Mandatory(m.Properties, s.v); found {
 		s.refuse(x, moqt.ForPublish, errMandatory)
 		return nil
 	}
