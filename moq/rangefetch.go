@@ -32,6 +32,9 @@ func (b *Broadcast) HoldLive(key TrackKey, relay uint64) *Track {
 
 // Sources yields the sources that may have a track, in the order in which to ask them, each with the relay to name in
 // that request. See [SubscribeOptions.Relay], also for the argument.
+//
+// A nil source stands for other publishers that have to be found with Hold. Their relays would pass a request on to
+// each other without end, whereas they open a track only once.
 func (b *Broadcast) Sources(key TrackKey, relay uint64) iter.Seq2[Source, uint64] {
 	b.mu.Lock()
 	first, list := b.source, slices.Clone(b.publishers)
@@ -43,10 +46,8 @@ func (b *Broadcast) Sources(key TrackKey, relay uint64) iter.Seq2[Source, uint64
 		})
 	} else if list = nil; first != nil {
 		list = append(list, publisher{source: first})
-		if b.others != nil {
-			for _, other := range b.others() {
-				list = append(list, publisher{source: other})
-			}
+		if b.others != nil && len(b.others()) > 0 {
+			list = append(list, publisher{})
 		}
 	}
 	return func(yield func(Source, uint64) bool) {

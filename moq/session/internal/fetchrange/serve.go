@@ -48,10 +48,11 @@ func (f *Fetch) Serve(ctx context.Context, b *moq.Broadcast, key moq.TrackKey) e
 	}
 	defer t.Drop()
 	f.Relay = 0 // the track chooses among its publishers
-	return f.ServeHeld(ctx, t)
+	return f.serveHeld(ctx, t)
 }
 
-// forward passes the whole request to the first publisher that has the track.
+// forward passes the whole request to the first publisher that has the track. It returns ErrUnsupported if the
+// caller has to hold the track instead.
 func (f *Fetch) forward(ctx context.Context, b *moq.Broadcast) error {
 	err := ErrUnsupported
 	for source, relay := range b.Sources(f.key, f.Relay) {
@@ -65,8 +66,8 @@ func (f *Fetch) forward(ctx context.Context, b *moq.Broadcast) error {
 	return err
 }
 
-// ServeHeld is Serve for a track that the caller holds. It ends the range at the largest object.
-func (f *Fetch) ServeHeld(ctx context.Context, t *moq.Track) error {
+// serveHeld is Serve for a track that the caller holds. It ends the range at the largest object.
+func (f *Fetch) serveHeld(ctx context.Context, t *moq.Track) error {
 	if err := f.describe(ctx, t); err != nil {
 		return err
 	}
