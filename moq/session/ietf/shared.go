@@ -21,7 +21,12 @@ func (s *Session) shares() bool {
 func sharedRoute(id uint64) route.Route { return route.Route{Hops: []uint64{id, 0}} }
 
 // Below returns the source for a namespace below that of u.
-func (u *upstream) Below(suffix string) moq.Source { return u.s.Source(wire.JoinPath(u.path, suffix)) }
+func (u *upstream) Below(suffix string) moq.Source {
+	return &upstream{s: u.s, path: wire.JoinPath(u.path, suffix), below: true}
+}
+
+// barred reports whether u stands for a namespace of other publishers, to which the peer has no right.
+func (u *upstream) barred() bool { return u.below && !u.s.peer.Access.Publish(u.path) }
 
 // lastSerial is that of the newest publication in this process.
 var lastSerial atomic.Uint64

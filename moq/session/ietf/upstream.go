@@ -21,8 +21,9 @@ const idlePull = 2 * time.Second
 
 // upstream is a namespace of the peer, a [moq.Source].
 type upstream struct {
-	s    *Session
-	path string // as the peer names it
+	s     *Session
+	path  string // as the peer names it
+	below bool   // the peer has announced only a prefix of it, see Below
 
 	watchdog *ingress.Watchdog // nil: it is not announced
 
@@ -69,6 +70,9 @@ func (u *upstream) track(key moq.TrackKey) moqt.Track {
 
 // run serves a track until it ends.
 func (u *upstream) run(ctx context.Context, w *moq.TrackWriter) error {
+	if u.barred() {
+		return moq.ErrNotFound
+	}
 	defer u.timescales.Delete(w.Key())
 	wanted := func(d moq.Demand) bool { return d.Holders > 0 }
 	keep := func() time.Duration { return ingress.IdleTrack }

@@ -162,7 +162,7 @@ func (d *discovery) takeSource(namespace string) *upstream {
 	source := d.sources[namespace]
 	if source == nil {
 		watchdog := ingress.NewWatchdog(d.n, d.s.peer.Path(namespace), d.s.peer.Limits.Request, d.s.peer.Silent)
-		source = &sharedSource{upstream: upstream{d.s, namespace, watchdog}}
+		source = &sharedSource{upstream: upstream{s: d.s, path: namespace, watchdog: watchdog}}
 		d.sources[namespace] = source
 	}
 	source.users++

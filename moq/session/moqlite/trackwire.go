@@ -43,7 +43,12 @@ func (s *Session) routesTracks() bool {
 }
 
 // Below returns the source for a namespace below that of u.
-func (u *upstream) Below(suffix string) moq.Source { return u.s.Source(wire.JoinPath(u.path, suffix)) }
+func (u *upstream) Below(suffix string) moq.Source {
+	return &upstream{s: u.s, path: wire.JoinPath(u.path, suffix), below: true}
+}
+
+// barred reports whether u stands for a namespace of other publishers, to which the peer has no right.
+func (u *upstream) barred() bool { return u.below && !u.s.peer.Access.Publish(u.path) }
 
 // refusalDialect encodes refusals. Draft 18 has a number for every status.
 var refusalDialect = moqt.Dialect{Version: moqt.Draft18}

@@ -23,6 +23,7 @@ type upstream struct {
 	s        *Session
 	path     string            // as the peer names it
 	watchdog *ingress.Watchdog // nil: it is not announced
+	below    bool              // the peer has announced only a prefix of it, see Below
 }
 
 // Source pulls a path of the peer, whether it is announced or not.
@@ -104,6 +105,9 @@ func (s *Session) request(ctx context.Context, kind lite.BidiStream, class core.
 // run serves a track until it ends. It subscribes without waiting for the track's info, which would
 // cost a round trip to the publisher.
 func (u *upstream) run(ctx context.Context, w *moq.TrackWriter) (err error) {
+	if u.barred() {
+		return moq.ErrNotFound
+	}
 	asking, giveUp := context.WithCancelCause(ctx)
 	defer func() { giveUp(err) }() // so the track ends with this error, whichever request ends it
 	described := u.describe(asking, w)

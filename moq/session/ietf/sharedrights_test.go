@@ -1,0 +1,47 @@
+package ietf_test
+
+import (
+	"testing"
+	"testing/synctest"
+	"time"
+
+	"github.com/moqmesh/moqmesh/moq/wire/moqt"
+)
+
+// The right to publish one name does not include the tracks of another publisher below it.
+func TestPublisherOfAPrefixNeedsPermission(t *testing.T) {
+	below := func(name string) moqt.Track {
+		return moqt.Track{Namespace: moqt.SplitPath(camera + "/left"), Name: name}
+	}
+	restrict := func(at *side) *side {
+		restricted := *at
+		restricted.access.Publish = func(path string) bool { return path == camera }
+		return &restricted
+	}
+	try := func(r row, above *owner, at *side) {
+		video := r.offerAt(at, r.v, below("video"), nil)
+		watching := r.askEverywhere(below("video"))
+		answerAll(above)
+		video.sendGroups("v", 0)
+		expect(watching, false, "v0")
+		for _, at := range r.relays {
+			r.speak(at, r.v).ask(func(id uint64) moqt.Message {
+				return moqt.Fetch{RequestID: id, Kind: moqt.FetchStandalone, Track: below("audio"), Range: between(0, 9)}
+			})
+		}
+		pass(time.Second)
+		subscribes, _ := requestsTo[moqt.Subscribe](above.speaker)
+		fetches, _ := requestsTo[moqt.Fetch](above.speaker)
+		if len(subscribes)+len(fetches) > 0 {
+			r.t.Errorf("the publisher of the prefix is asked for %+v and %+v", subscribes, fetches)
+		}
+	}
+	eachPlacing(t, func(r row, first, second *side) { try(r, r.advertiseAt(restrict(first), "video"), second) })
+	synctest.Test(t, func(t *testing.T) { // the same holds for a link with that right
+		r := newRow(t)
+		r.link(r.addRelay(), restrict(r.relays[0]), defaultLink)
+		above := r.advertiseAt(r.last(), "video")
+		r.relays = r.relays[:3]
+		try(r, above, r.relays[1])
+	})
+}
