@@ -1,6 +1,9 @@
 package moq
 
-import "errors"
+import (
+	"errors"
+	"fmt"
+)
 
 // Reasons why a broadcast, track or group ends early. Sessions translate them to the codes of their
 // protocol.
@@ -9,6 +12,8 @@ var (
 	ErrNotFound = errors.New("not found")
 	// ErrUnroutable: nobody announces the broadcast, or the only route leads back to the reader.
 	ErrUnroutable = errors.New("unroutable")
+	// ErrRestarted is an ErrUnroutable: a publisher with other objects has replaced the track. Readers subscribe again.
+	ErrRestarted = fmt.Errorf("the track has restarted: %w", ErrUnroutable)
 	// ErrCancelled: the reader or the writer gave up.
 	ErrCancelled = errors.New("cancelled")
 	// ErrClosed: the session or broadcast has ended.

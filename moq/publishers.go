@@ -252,6 +252,13 @@ func (w *TrackWriter) depart(err error, lost bool) bool {
 	if f.state == feedEnded {
 		return true
 	}
+	if errors.Is(err, ErrRestarted) {
+		if t.followRestartLocked(f) {
+			t.forgetLocked(err)
+		}
+		t.changed.Open()
+		return true
+	}
 	gone := departure{err: err, since: f.offered, answered: f.answered, lost: lost}
 	s.departed[feeder{f.source, f.relay}] = gone
 	if gone.weight() >= s.outcome.weight() {
@@ -288,8 +295,13 @@ func (t *Track) concludeLocked() {
 	if s.outcome.err == errFinished {
 		t.finishLocked(nil)
 	}
+	t.forgetLocked(cmp.Or(s.outcome.err, ErrNotFound))
+}
+
+// forgetLocked closes the track, so that the next reader opens a new one. It needs Broadcast.mu too.
+func (t *Track) forgetLocked(err error) {
 	t.orphan = true
-	t.closeLocked(cmp.Or(s.outcome.err, ErrNotFound))
+	t.closeLocked(err)
 	if t.b.tracks[t.key] == t {
 		delete(t.b.tracks, t.key)
 	}

@@ -55,7 +55,7 @@ func (t *Track) restartLocked(f *feed) {
 	for _, batch := range slices.Concat(t.viewers.batches, t.relays.batches) {
 		for _, s := range batch.subs {
 			s.mu.Lock()
-			s.err, s.floor, s.datagramsSeen = ErrUnroutable, math.MaxUint64, math.MaxUint64
+			s.err, s.floor, s.datagramsSeen = ErrRestarted, math.MaxUint64, math.MaxUint64
 			s.mu.Unlock()
 		}
 	}
@@ -74,6 +74,31 @@ func (t *Track) restartLocked(f *feed) {
 	f.tookOver, f.resume = f.local, nil
 	f.signal()
 	t.notifyLocked()
+}
+
+// followRestartLocked is for a feed that ends because its relay has restarted the track. Unless a newer publisher
+// continues it, the track has to end here too, which the result says. It needs Broadcast.mu too.
+func (t *Track) followRestartLocked(f *feed) (over bool) {
+	for _, p := range t.b.publishers {
+		if since, ok := p.offers(t.key); ok && p.relay == f.relay { // the newcomer can be at the same relay
+			f.offered = max(f.offered, since)
+		}
+	}
+	newest := f
+	for _, other := range t.feeds.all() {
+		if other.answered && other.offered > newest.offered {
+			newest = other
+		}
+	}
+	switch {
+	case newest == f:
+		return true
+	case f.top.Set || f.sampled: // it has agreed with the track, so that is the former one
+		t.restartLocked(newest)
+	default:
+		t.feeds.dismiss(f)
+	}
+	return false
 }
 
 // dismiss ends a feed whose objects are not those of the track.

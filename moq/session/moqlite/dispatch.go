@@ -3,7 +3,6 @@ package moqlite
 import (
 	"bufio"
 	"context"
-	"errors"
 	"fmt"
 	"io"
 	"time"
@@ -167,10 +166,9 @@ func (q *request) reject(err error) {
 	q.Stop(core.StreamCancelled)
 }
 
-// endWith ends the answers to a request because of err. With the extension for tracks a publisher's refusal is passed on.
+// endWith ends the answers to a request because of err. With the extension for tracks that can be a lastAnswer.
 func endWith(stream core.SendStream, tracks bool, err error) {
-	refusal, ok := errors.AsType[*peering.Refusal](err)
-	if !ok || !tracks || stream.TryWrite(appendRefusal(nil, refusal)) != nil {
+	if answer := lastAnswer(err); answer == nil || !tracks || stream.TryWrite(answer) != nil {
 		stream.Reset(egress.StreamCode(err))
 		return
 	}

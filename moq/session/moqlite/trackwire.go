@@ -30,6 +30,8 @@ const (
 	answerInfo = 0
 	// answerRefusal precedes a publisher's refusal, the last answer on both streams.
 	answerRefusal = 0x2e
+	// answerRestarted is the last answer on both streams, in place of a reset with [moq.ErrRestarted].
+	answerRestarted = 0x2f
 )
 
 // trackRequests has the request that each stream type extends.
@@ -61,10 +63,25 @@ func appendRefusal(b []byte, r *peering.Refusal) []byte {
 	return wire.QUIC.PrefixLength(r.Message.Append(b, refusalDialect), start)
 }
 
-// readRefusal returns the refusal that is next, or why it is invalid. It returns nil if something else is next, and leaves
-// errors of the stream to the next read.
+// lastAnswer returns the answer that stands for an error, or nil if the stream has to be reset.
+func lastAnswer(err error) []byte {
+	if refusal, ok := errors.AsType[*peering.Refusal](err); ok {
+		return appendRefusal(nil, refusal)
+	}
+	if errors.Is(err, moq.ErrRestarted) {
+		return []byte{answerRestarted}
+	}
+	return nil
+}
+
+// readRefusal returns the error of a lastAnswer that is next, or why it is invalid. It returns nil if something else is
+// next, and leaves errors of the stream to the next read.
 func readRefusal(r *bufio.Reader) error {
-	if next, err := r.Peek(1); err != nil || next[0] != answerRefusal {
+	next, err := r.Peek(1)
+	switch {
+	case err == nil && next[0] == answerRestarted:
+		return moq.ErrRestarted
+	case err != nil || next[0] != answerRefusal:
 		return nil
 	}
 	_, _ = r.Discard(1) // it is in the buffer
