@@ -101,7 +101,7 @@ func (o *Origin) shareLocked(path string, before int) {
 	o.moves = slices.Insert(o.moves, before, func() { b.share(list) })
 }
 
-// extensible is a source that can provide the namespaces below its own.
+// extensible is a source that can provide the namespaces below its own. Below is called with Origin.mu held.
 type extensible interface {
 	Below(suffix string) Source
 }
