@@ -10,16 +10,22 @@ const maxDatagrams = 64
 type datagrams struct {
 	ring  []Datagram
 	count uint64 // total number added
+	first uint64 // that number when the ring was last empty
+	from  *feed  // that has brought the newest
 }
 
-func (d *datagrams) add(g Datagram) {
+func (d *datagrams) add(g Datagram, from *feed) {
 	if len(d.ring) < maxDatagrams {
 		d.ring = append(d.ring, g)
 	} else {
-		d.ring[d.count%maxDatagrams] = g
+		d.ring[(d.count-d.first)%maxDatagrams] = g
 	}
 	d.count++
+	d.from = from
 }
+
+// forget empties the ring. The numbers continue.
+func (d *datagrams) forget() { *d = datagrams{count: d.count, first: d.count} }
 
 // after returns the first available datagram after the first n, and its number.
 func (d *datagrams) after(n uint64) (g Datagram, seen uint64, ok bool) {
@@ -29,7 +35,7 @@ func (d *datagrams) after(n uint64) (g Datagram, seen uint64, ok bool) {
 	if n >= d.count {
 		return g, n, false
 	}
-	return d.ring[n%maxDatagrams], n + 1, true
+	return d.ring[(n-d.first)%maxDatagrams], n + 1, true
 }
 
 // WriteDatagram publishes a datagram for current subscribers. Only the newest 64 are kept.
@@ -37,6 +43,9 @@ func (w *TrackWriter) WriteDatagram(d Datagram) {
 	t := w.t
 	t.mu.Lock()
 	defer t.mu.Unlock()
+	if !t.judgeDatagramLocked(w.feed, d) {
+		return
+	}
 	if len(t.groups) == 0 { // datagrams are then all that shows a feed to work
 		t.feeds.catchUp(w.feed)
 		t.meter.bytes += uint64(len(d.Payload))
@@ -51,7 +60,7 @@ func (w *TrackWriter) WriteDatagram(d Datagram) {
 		}
 	}
 	if t.err == nil && w.feed.state != feedSecond { // it can be further behind than the ring reaches
-		t.datagrams.add(d)
+		t.datagrams.add(d, w.feed)
 		t.notifyLocked()
 	}
 }
@@ -76,6 +85,9 @@ func (w *TrackWriter) WriteObjectDatagram(d Datagram, clock Clock) error {
 	defer t.cache.enforce()
 	t.mu.Lock()
 	defer t.mu.Unlock()
+	if !t.judgeDatagramLocked(w.feed, d) {
+		return ErrCancelled
+	}
 	g, err := w.objectGroupLocked(d.Sequence, clock)
 	if err != nil {
 		return err
@@ -94,7 +106,7 @@ func (w *TrackWriter) WriteObjectDatagram(d Datagram, clock Clock) error {
 	}
 	t.meter.bytes += uint64(len(d.Payload))
 	w.feed.bytes += uint64(len(d.Payload))
-	t.datagrams.add(d)
+	t.datagrams.add(d, w.feed)
 	t.changedLocked(g, g.set.datagrams, false)
 	return nil
 }

@@ -2,6 +2,7 @@ package moq
 
 import (
 	"bytes"
+	"cmp"
 	"math"
 	"slices"
 )
@@ -50,6 +51,38 @@ func (s *feedSet) place(f *feed, newest uint64) {
 	}
 }
 
+// judgeDatagramLocked compares the first datagram of a feed with the track. It returns false if d is not wanted.
+func (t *Track) judgeDatagramLocked(f *feed, d Datagram) bool {
+	first := !f.sampled
+	f.sampled = true
+	if !t.feeds.shared {
+		return true
+	}
+	if first && f.live() && d.Object != nil && d.Object.Status == StatusNormal && t.contradictsLocked(f, d) {
+		t.settleConflictLocked(f)
+	}
+	return f.live()
+}
+
+// contradictsLocked reports whether a datagram differs from the track's copy, or shows that its publisher counts anew.
+func (t *Track) contradictsLocked(f *feed, d Datagram) bool {
+	if g := t.findLocked(d.Sequence); g != nil && g.set != nil {
+		ref, found := g.set.find(d.Object.ID)
+		return found && ref.whole() && !ref.equals(d.Payload)
+	}
+	ring, other := t.datagrams.ring, t.datagrams.from
+	if i := slices.IndexFunc(ring, d.sameObject); i >= 0 {
+		return !bytes.Equal(ring[i].Payload, d.Payload)
+	}
+	if len(t.groups) > 0 || len(ring) == 0 || other.offered >= f.offered || !f.local && other.relay == f.relay {
+		return false
+	}
+	bySequence := func(a, b Datagram) int { return cmp.Compare(a.Sequence, b.Sequence) }
+	oldest, newest := slices.MinFunc(ring, bySequence).Sequence, slices.MaxFunc(ring, bySequence).Sequence
+	// Groups of one datagram are short, so a publisher that has come some way can be many of them behind another.
+	return d.Sequence < oldest && newest-d.Sequence > min(d.Sequence+maxGroupsBehind, maxDatagrams)
+}
+
 // restartLocked empties the track for the objects of f, and ends its readers and its other feeds.
 func (t *Track) restartLocked(f *feed) {
 	for _, batch := range slices.Concat(t.viewers.batches, t.relays.batches) {
@@ -65,7 +98,8 @@ func (t *Track) restartLocked(f *feed) {
 		}
 	}
 	t.dropGroupsLocked(ErrUnroutable)
-	clear(t.datagrams.ring)
+	t.datagrams.forget()
+	t.omissions = nil
 	t.start, t.reported, t.reached = origins{}, largestObject{}, 0
 	t.ended, t.endMarked, t.unread = false, false, true
 	if f.info != nil {

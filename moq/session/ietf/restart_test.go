@@ -5,7 +5,88 @@ import (
 	"testing"
 	"testing/synctest"
 	"time"
+
+	"github.com/moqmesh/moqmesh/moq/wire/moqt"
 )
+
+// listenEverywhere is askEverywhere for viewers who read datagrams too.
+func (r row) listenEverywhere() []*receiver {
+	viewers := r.askEverywhere(cameraTrack)
+	for _, v := range viewers {
+		go v.receiveDatagrams()
+	}
+	return viewers
+}
+
+// sendDatagrams sends datagrams that have a text and their number. If wholeGroups is set, each is a group. Otherwise
+// they are the objects of group 0.
+func (s *sender) sendDatagrams(wholeGroups bool, text string, numbers ...uint64) (payloads []string) {
+	for _, n := range numbers {
+		o := item{id: n, priority: moqt.DefaultPriority, datagram: true, payload: fmt.Sprint(text, n)}
+		if wholeGroups {
+			o.group, o.id, o.endsGroup = n, 0, true
+		}
+		s.send(o)
+		payloads = append(payloads, o.payload)
+		pass(50 * time.Millisecond)
+	}
+	return payloads
+}
+
+func TestRestartLeavesNothingOfTheOldTrack(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		r := newRow(t)
+		old := r.offerAt(r.relays[0], r.v, cameraTrack, nil)
+		old.sendDatagrams(true, "old", 38, 39)
+		old.sendGroups("old", 40, 41)
+		r.offerAt(r.relays[0], r.v, cameraTrack, nil).sendGroups("new", 0)
+		viewers := r.listenEverywhere()
+		expect(viewers, false, "new0")
+		for i, v := range viewers {
+			if streams := v.subgroups(); len(streams) != 1 {
+				t.Errorf("viewer %d gets the streams %+v, want only that of the new group", i, streams)
+			}
+		}
+	})
+}
+
+func TestRestartOfATrackOfDatagrams(t *testing.T) {
+	for _, tt := range []struct {
+		name        string
+		wholeGroups bool
+		before      []uint64
+	}{
+		{"same groups", true, []uint64{0, 1}},
+		{"lower groups", true, []uint64{40, 41}},
+		{"same objects", false, []uint64{0, 1}},
+	} {
+		t.Run(tt.name, func(t *testing.T) {
+			eachPlacing(t, func(r row, first, second *side) {
+				old := r.offerAt(first, r.v, cameraTrack, nil)
+				viewers := r.listenEverywhere()
+				sent := old.sendDatagrams(tt.wholeGroups, "old", tt.before...)
+				next := r.offerAt(second, r.v, cameraTrack, nil)
+				next.sendDatagrams(tt.wholeGroups, "new", 0)
+				expect(viewers, true, sent...)
+			})
+		})
+	}
+}
+
+// A second session that is a few datagrams behind has not restarted.
+func TestSecondSessionContinuesATrackOfDatagrams(t *testing.T) {
+	for _, wholeGroups := range []bool{true, false} {
+		eachPlacing(t, func(r row, first, second *side) {
+			old := r.offerAt(first, r.v, cameraTrack, nil)
+			viewers := r.listenEverywhere()
+			want := old.sendDatagrams(wholeGroups, "d", 0, 1, 2, 3, 4, 5)
+			next := r.offerAt(second, r.v, cameraTrack, nil)
+			next.sendDatagrams(wholeGroups, "d", 0, 1, 2, 3, 4, 5)
+			want = append(want, next.sendDatagrams(wholeGroups, "d", 6)...)
+			expect(viewers, false, want...)
+		})
+	}
+}
 
 // The relay of the new publisher has the old track too, so it is the first to notice, and has to tell the others.
 func TestRestartWithViewersAtEveryRelay(t *testing.T) {
