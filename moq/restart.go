@@ -15,12 +15,36 @@ const maxGroupsBehind = 2
 
 // judge looks at the number of a group that a feed brings. It returns false if the group is not wanted.
 func (s *feedSet) judge(f *feed, sequence uint64) bool {
-	if f.answered && !f.reach.Set { // otherwise its source tells where it is, or has told
+	switch {
+	case f.reach.Set:
+	case f.answered: // its source has not told where it is
 		s.place(f, sequence)
+	case s.shared && f.live() && !f.top.Set && s.outdated(f, sequence): // the group has overtaken that answer
+		s.dismiss(f)
 	}
 	f.top = Limit{Set: true, V: max(f.top.V, sequence)}
 	late := len(s.parallel) > 0 && sequence < s.t.start.gone && s.t.findLocked(sequence) == nil
 	return !late && (!s.shared || f.live())
+}
+
+// independent reports whether other comes from another publisher than f, and it is known where that is.
+func (f *feed) independent(other *feed) bool {
+	return other != f && f.offered != 0 && other.offered != 0 && other.reach.Set && (f.local || other.relay != f.relay)
+}
+
+// newestGroup returns how far the feed's publishers are known to have come.
+func (f *feed) newestGroup() uint64 { return max(f.reach.V, f.top.V) }
+
+// replaces reports whether f is newer than old, and far behind a group of that.
+func (f *feed) replaces(old *feed, sequence uint64) bool {
+	return f.offered > old.offered && f.newestGroup()+maxGroupsBehind < sequence
+}
+
+// outdated reports whether a group of f shows that a newer publisher has restarted the track.
+func (s *feedSet) outdated(f *feed, sequence uint64) bool {
+	return slices.ContainsFunc(s.all(), func(other *feed) bool {
+		return f.independent(other) && other.replaces(f, sequence)
+	})
 }
 
 // place records the newest group of a feed's publisher when that is first known. If a newer publisher is far behind an
@@ -28,15 +52,14 @@ func (s *feedSet) judge(f *feed, sequence uint64) bool {
 func (s *feedSet) place(f *feed, newest uint64) {
 	first := !f.reach.Set
 	f.reach = Limit{Set: true, V: newest}
-	if !first || !s.shared || !f.live() || f.offered == 0 {
+	if !first || !s.shared || !f.live() {
 		return
 	}
 	t := s.t
 	for _, other := range s.all() {
-		at := max(other.reach.V, other.top.V)
 		switch {
-		case other == f || other.offered == 0 || !other.reach.Set || !f.local && other.relay == f.relay:
-		case other.offered > f.offered && at+maxGroupsBehind < newest:
+		case !f.independent(other):
+		case other.replaces(f, newest):
 			if f.top.Set {
 				t.restartLocked(other)
 			} else {
@@ -44,7 +67,7 @@ func (s *feedSet) place(f *feed, newest uint64) {
 			}
 			return
 		case other.offered < f.offered && (len(t.groups) == 0 || newest < t.groups[0].Sequence) &&
-			(newest+maxGroupsBehind < at || newest < t.start.gone):
+			(newest+maxGroupsBehind < other.newestGroup() || newest < t.start.gone):
 			t.restartLocked(f)
 			return
 		}
