@@ -63,6 +63,13 @@ func (b *Broadcast) Sources(key TrackKey, relay uint64) iter.Seq2[Source, uint64
 // track, so a group that is not here does not exist.
 func (t *Track) Source() (s Source, local bool) { return t.supply(), !t.b.sourced }
 
+// Shared reports whether the track has been requested from several publishers, of which Source is only one.
+func (t *Track) Shared() bool {
+	t.mu.Lock()
+	defer t.mu.Unlock()
+	return t.feeds.shared
+}
+
 // Has reports whether a group is in the track, or has been fetched whole.
 func (t *Track) Has(sequence uint64) bool {
 	t.mu.Lock()

@@ -214,6 +214,20 @@ func TestFetchInASharedNamespace(t *testing.T) {
 	})
 }
 
+// A publisher that is behind another cannot say that the groups after its last one do not exist.
+func TestFetchFromAPublisherThatIsBehind(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		r := newRow(t)
+		past := []item{{group: 2, payload: "two"}, {group: 3, payload: "three"}}
+		r.keep(r.offerAt(r.relays[0], r.v, cameraTrack, nil).speaker, past)
+		r.offerAt(r.relays[0], r.v, cameraTrack, nil).sendGroups("g", 9)
+		for _, at := range r.relays {
+			r.fetchRange(at, r.v, between(2, 9), moqt.Params{}).expectIncomplete()
+			r.fetchRange(at, r.v, between(2, 3), moqt.Params{}).expectFetched(moqt.Ascending, past)
+		}
+	})
+}
+
 // A track in a namespace does not hide the others, whose publisher has advertised a prefix of it.
 func TestPublisherOfAPrefixSharesANamespace(t *testing.T) {
 	eachPlacing(t, func(r row, first, second *side) {

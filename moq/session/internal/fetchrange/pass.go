@@ -54,6 +54,9 @@ func (f *Fetch) passOnce(ctx context.Context, source Source, r Request, k *keepe
 		}
 		switch e.kind {
 		case entryAnswer:
+			if f.endsEarly(r, e.answer) {
+				return nil, ErrUnknown
+			}
 			err = f.accept(e.answer)
 		case entryObject:
 			k.begin(e.group, e.header)
@@ -71,6 +74,15 @@ func (f *Fetch) passOnce(ctx context.Context, source Source, r Request, k *keepe
 			return nil, err
 		}
 	}
+}
+
+// endsEarly reports whether an answer lacks groups that another publisher of the track may have.
+func (f *Fetch) endsEarly(r Request, a Answer) bool {
+	if f.track == nil || a.End.Group >= r.To.Group || !f.track.Shared() {
+		return false
+	}
+	largest, _, known := f.track.LargestObject()
+	return known && a.End.Group < largest
 }
 
 // next returns the next entry of a queue, and waits for the source if there is none.
