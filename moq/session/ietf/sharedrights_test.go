@@ -25,8 +25,10 @@ func TestPublisherOfAPrefixNeedsPermission(t *testing.T) {
 		video.sendGroups("v", 0)
 		expect(watching, false, "v0")
 		for _, at := range r.relays {
+			m := moqt.Fetch{Kind: moqt.FetchStandalone, Track: below("audio"), Range: between(0, 9)}
 			r.speak(at, r.v).ask(func(id uint64) moqt.Message {
-				return moqt.Fetch{RequestID: id, Kind: moqt.FetchStandalone, Track: below("audio"), Range: between(0, 9)}
+				m.RequestID = id
+				return m
 			})
 		}
 		pass(time.Second)
