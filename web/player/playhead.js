@@ -10,6 +10,9 @@ const STARTING = 3000, STILL = 500;
 /** A frame that is further from the position is left over from before a seek or a takeover. */
 const STALE = 1500;
 
+/** A frame that is further behind the position is from before a long pause, and says nothing of where the viewer is. */
+const OUTDATED = 30_000;
+
 /** position: what the engine plays, null = nothing; limit: how far media has arrived; video: frames are expected.
  * @typedef {{ position: number | null, limit: number, video: boolean }} Progress */
 
@@ -38,6 +41,7 @@ export class Playhead {
     if (position === null) return null;
     const heard = Math.min(position, limit), frame = this.#frame;
     const stands = frame === null ? this.#still >= STARTING : this.#still >= STILL && heard - frame > STILL;
-    return !video || stands ? heard : frame;
+    if (!video || stands) return heard;
+    return frame !== null && heard - frame > OUTDATED ? null : frame;
   }
 }

@@ -176,6 +176,16 @@ test("a pause that goes on in the recording loses and repeats nothing", async ()
   assert.deepEqual([...new Set(p.readers.map(({ path }) => path))], ["cam/.rewind/r1.hang"]);
 });
 
+test("without a recording, what was sent late in a long pause comes when playback resumes", async () => {
+  const p = new Player("bids");
+  await p.play(200);
+  p.progress.position = null;
+  p.send("bids", 100_000, "5");
+  assert.equal(await p.play(200, { paused: true }), "");
+  p.progress.position = 120_000;
+  assert.equal(await p.play(200), "5@120040");
+});
+
 test("a seek delivers from its position on, with the message before it and the events that last", async () => {
   const p = new Player(null, "bids", "chat");
   for (const time of [1000, 2000, 3000]) p.send("bids", time, `bid${time}`);
