@@ -159,8 +159,8 @@ export class Schedule {
     if (identity === undefined) return false;
     const known = this.#seen.get(identity), repeats = known !== undefined && this.#same(known, item);
     this.#seen.delete(identity);
-    const kept = repeats && known.source === source;
-    this.#seen.set(identity, kept ? known : { time, until: time + duration + LINGER, source });
+    const seen = { time, until: time + duration + LINGER, source };
+    this.#seen.set(identity, known?.source === source && repeats ? known : seen);
     if (this.#seen.size > MAX_SEEN) this.#seen.delete(this.#seen.keys().next().value ?? "");
     return repeats;
   }
