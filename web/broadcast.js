@@ -17,6 +17,9 @@ import { refuse, Served } from "./publish/served.js";
 /** How many bytes a track keeps by default for a relay that comes later, or comes back. */
 const MAX_BYTES = 16 << 20;
 
+/** The largest message that relays pass on, in bytes. */
+const MAX_MESSAGE = 32 << 20;
+
 /** How long no relay must have asked for a track until all count as served, and how often that is checked, in milliseconds. */
 const QUIET = 1000, POLL = 50;
 
@@ -164,13 +167,17 @@ export class TrackWriter {
     this.groups = this.#history.groups;
   }
 
-  /** Publishes a message, as a group of its own. It throws if the track is closed.
-   * @param {Uint8Array | string} payload that nobody changes any more; text is sent as UTF-8
-   * @param {number} [timestamp] in units of the timescale; by default the time since 1970 */
+  /** Publishes a message, as a group of its own. It throws if the track is closed, or the message cannot be sent.
+   * @param {string | ArrayBuffer | ArrayBufferView} payload up to 32 MiB that nobody changes any more; text is sent as
+   *   UTF-8
+   * @param {number} [timestamp] in whole units of the timescale; by default the time since 1970 */
   write(payload, timestamp = Math.round(((performance.timeOrigin + performance.now()) / 1000) * this.info.timescale)) {
     if (this.over) throw this.#failure ?? new Error("the track is closed");
+    const bytes = bytesOf(payload);
+    if (bytes.length > MAX_MESSAGE) throw new RangeError(`a message has at most ${MAX_MESSAGE} bytes`);
+    if (!Number.isInteger(timestamp) || timestamp < 0) throw new RangeError("a timestamp is a whole number from 0 on");
     const group = this.group();
-    group.write(timestamp, typeof payload === "string" ? new TextEncoder().encode(payload) : payload);
+    group.write(timestamp, bytes);
     group.close();
   }
 
@@ -201,6 +208,14 @@ export class TrackWriter {
     this.over = true;
     this.bell.ring();
   }
+}
+
+/** @param {unknown} payload */
+function bytesOf(payload) {
+  if (typeof payload === "string") return new TextEncoder().encode(payload);
+  if (payload instanceof ArrayBuffer) return new Uint8Array(payload);
+  if (ArrayBuffer.isView(payload)) return new Uint8Array(payload.buffer, payload.byteOffset, payload.byteLength);
+  throw new TypeError("a message is a string, an ArrayBuffer or a view of one");
 }
 
 /** A run of frames. */

@@ -202,6 +202,19 @@ test("the end of a request is read, so that the relay gets its stream back", asy
   }
 });
 
+test("a message can be any kind of bytes, and one that cannot be sent throws", () => {
+  const { track } = published(), bytes = new Uint8Array([1, 2, 3, 4]);
+  for (const payload of [bytes.buffer, new DataView(bytes.buffer, 1, 2), new Uint16Array(bytes.buffer, 2)]) {
+    track.write(payload);
+  }
+  const sent = track.groups.map(({ frames }) => frames[0].payload);
+  assert.deepEqual(sent, [bytes, bytes.slice(1, 3), bytes.slice(2)]);
+  for (const payload of [{ bid: 1 }, 7, undefined, [1]]) assert.throws(() => track.write(payload), TypeError);
+  for (const timestamp of [1.5, NaN, -1]) assert.throws(() => track.write("a", timestamp), RangeError);
+  assert.throws(() => track.write(new Uint8Array((32 << 20) + 1)), RangeError);
+  assert.equal(track.next, 3, "readers would wait for a group that was begun");
+});
+
 test("a group can be fetched", async () => {
   const { track, relay, write } = published();
   track.group();
