@@ -15,8 +15,8 @@ import (
 )
 
 // apiEvents stores the events that the control API publishes beside a broadcast, as one more track of its run. The
-// API's publishers replace each other, so the track has groups of its own. Each has one object, with all records that
-// still apply.
+// API's publishers replace each other, so the track has groups of its own. As in any event timeline, the first object
+// of a group has all records that still apply, and the others have what is new.
 type apiEvents struct {
 	target *store.Run
 	run    string // that the publisher's catalog names; "" = none
@@ -25,8 +25,15 @@ type apiEvents struct {
 	w       *store.Writer // nil = the run has no such track yet
 	reader  events.Reader
 	window  events.Window
-	written time.Duration // the timestamp of the newest group
+	written time.Duration // the timestamp of the newest object
 	unsaved bool          // the window has records that no group has
+	group   *eventGroup   // nil = none is open
+}
+
+// eventGroup is a group that takes further objects.
+type eventGroup struct {
+	number uint64
+	began  time.Duration // the timestamp of its first object
 }
 
 // startAPIEvents records the events of the control API until ctx ends.
@@ -68,10 +75,12 @@ func (a *apiEvents) record(ctx context.Context, objects <-chan feed.EventObject)
 			if a.unsaved {
 				a.save(ctx)
 			}
+			a.endGroup()
 			if a.w != nil {
 				_ = a.w.Advance() // the store logs its errors
 			}
 		case <-ctx.Done():
+			a.endGroup()
 			if a.w != nil {
 				_ = a.w.Close() // as above
 			}
@@ -86,6 +95,9 @@ func (a *apiEvents) recall(ctx context.Context) error {
 	if t == nil {
 		return nil
 	}
+	if err := a.endPending(ctx, t); err != nil {
+		return err
+	}
 	since := t.Extent().Last - store.Recent.Milliseconds()
 	groups, err := t.Groups(ctx, store.Query{Pages: func(e store.Extent) bool { return e.Last >= since }})
 	if err != nil {
@@ -99,6 +111,20 @@ func (a *apiEvents) recall(ctx context.Context) error {
 			a.written = t.Time(f.Timestamp)
 			a.add(f.Payload)
 		}
+	}
+	return nil
+}
+
+// endPending ends the group that was open at a crash, for whose end readers would wait.
+func (a *apiEvents) endPending(ctx context.Context, t *store.Track) error {
+	for _, group := range t.Pending() {
+		if err := a.open(); err != nil {
+			return err
+		}
+		if _, _, err := a.w.Resume(ctx, group); err != nil {
+			return err
+		}
+		endOwnGroup(a.w, group)
 	}
 	return nil
 }
@@ -128,15 +154,39 @@ func (a *apiEvents) take(ctx context.Context, o feed.EventObject) {
 		a.written = o.Written
 	}
 	a.window.Expire(a.written)
-	if a.add(o.Payload) || a.written-before >= events.Linger && len(a.window.Records()) > 0 {
+	switch added := a.add(o.Payload); {
+	case len(added) > 0:
+		if !a.extendGroup(added) {
+			a.save(ctx)
+		}
+	case a.written-before >= events.Linger && len(a.window.Records()) > 0:
 		a.save(ctx)
-	} else {
+	default:
 		a.written = before
 	}
 }
 
-// add puts the new records of an object into the window, and reports whether there are any.
-func (a *apiEvents) add(object []byte) (added bool) {
+// extendGroup stores records in the open group if that is young enough, and reports whether it has.
+func (a *apiEvents) extendGroup(records []events.Record) bool {
+	if a.group == nil || a.written < a.group.began || a.written-a.group.began >= events.GroupTime {
+		return false
+	}
+	return a.w.Append(a.group.number, a.frame(records)) == nil // the store logs its errors
+}
+
+func (a *apiEvents) frame(records []events.Record) moq.Frame {
+	return moq.Frame{Timestamp: uint64(a.written.Microseconds()), Payload: events.Encode(records...)}
+}
+
+func (a *apiEvents) endGroup() {
+	if a.group != nil {
+		endOwnGroup(a.w, a.group.number)
+		a.group = nil
+	}
+}
+
+// add puts the new records of an object into the window, and returns them.
+func (a *apiEvents) add(object []byte) (added []events.Record) {
 	records, skipped, err := events.Parse(object)
 	if err != nil {
 		a.warn(err)
@@ -152,17 +202,21 @@ func (a *apiEvents) add(object []byte) (added bool) {
 			a.warn(err)
 			continue
 		}
-		added = true
+		added = append(added, record)
 	}
 	return added
 }
 
-// save stores the window as a group. If that fails, it is due again.
+// save begins a group with the window. If that fails, it is due again.
 func (a *apiEvents) save(ctx context.Context) {
+	a.endGroup()
+	var number uint64
 	err := a.open()
 	if err == nil {
-		timestamp := uint64(a.written.Microseconds())
-		err = appendGroup(ctx, a.w, moq.Frame{Timestamp: timestamp, Payload: events.Encode(a.window.Records()...)})
+		number, err = beginOwnGroup(ctx, a.w, a.frame(a.window.Records()))
+	}
+	if err == nil {
+		a.group = &eventGroup{number, a.written}
 	}
 	a.unsaved = err != nil
 	if a.unsaved && ctx.Err() == nil && !a.target.Deleted() {

@@ -95,28 +95,35 @@ func (v *versions) add(ctx context.Context, run *store.Run, track string, doc js
 			return err
 		}
 	}
-	if err := appendGroup(ctx, v.w, moq.Frame{Timestamp: uint64(time.Now().UnixMilli()), Payload: doc}); err != nil {
+	group, err := beginOwnGroup(ctx, v.w, moq.Frame{Timestamp: uint64(time.Now().UnixMilli()), Payload: doc})
+	if err != nil {
 		return err
 	}
+	endOwnGroup(v.w, group)
 	v.last = doc
 	return nil
 }
 
-// appendGroup stores a frame as the next group of a track that the archive writes itself.
-func appendGroup(ctx context.Context, w *store.Writer, f moq.Frame) error {
+// beginOwnGroup stores a frame as the first of the next group, in a track that the archive writes itself. Unless it
+// fails, call endOwnGroup.
+func beginOwnGroup(ctx context.Context, w *store.Writer, f moq.Frame) (group uint64, err error) {
 	group, stored := w.Highest()
 	if stored {
 		group++
 	}
 	if _, _, err := w.Resume(ctx, group); err != nil {
-		return err
+		return 0, err
 	}
-	defer w.Leave(group)
 	if err := w.Append(group, f); err != nil {
-		return err
+		w.Leave(group)
+		return 0, err
 	}
-	if w.Finish(group, true) != nil {
+	return group, nil
+}
+
+func endOwnGroup(w *store.Writer, group uint64) {
+	if w.Finish(group, true) != nil { // the store logs its errors
 		w.Abandon(group)
 	}
-	return nil
+	w.Leave(group)
 }

@@ -225,3 +225,23 @@ func TestEventsAfterDeletion(t *testing.T) {
 		expectList(t, "late", r.rewind(path, "late"), "20000 one", "20000 two")
 	})
 }
+
+// A burst of the API's events shares a group, so that those which still apply are not stored again for each.
+func TestBurstOfAPIEvents(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		r := newRig(t, onlyListedTracks)
+		p := r.publish("cam", "a", "r1")
+		p.send(2 * time.Second)
+		api := r.publishEvents(p)
+		api.send("a", "r1")
+		p.send(2500 * time.Millisecond)
+		for _, id := range []string{"b", "c", "d"} {
+			api.send(id, "r1")
+		}
+		synctest.Wait()
+		r.kill() // while the group is open
+		r.start()
+		p.send(5 * time.Second)
+		expectList(t, "objects", r.apiEvents(r.only().Path), "2000 a", "4500 a b", "4500 c", "4500 d")
+	})
+}
