@@ -386,12 +386,12 @@ func (r *recording) complete(withdrawn, drained bool) bool {
 // close stops all copies, and seals what they have written.
 func (r *recording) close(cancel context.CancelFunc) {
 	cancel()
-	r.work.Wait()
 	for _, v := range r.versions {
 		if v.w != nil {
-			_ = v.w.Close() // the store logs its errors
+			r.work.Go(func() { _ = v.w.Close() }) // the store logs its errors
 		}
 	}
+	r.work.Wait()
 	if heard := r.heard.Load(); heard != 0 {
 		r.lastRun, r.lastFrame = r.target, time.Unix(0, heard)
 	}

@@ -67,6 +67,8 @@ type rig struct {
 	log    *testlog.Log
 	stop   func()
 
+	syncTime atomic.Int64 // how long each sync takes, in ns
+
 	disk    sync.Mutex    // guards stalled
 	stalled chan struct{} // syncs wait until it is closed; nil = they do not
 }
@@ -121,6 +123,7 @@ func (r *rig) sync(*os.File) error {
 	if stalled != nil {
 		<-stalled
 	}
+	time.Sleep(time.Duration(r.syncTime.Load()))
 	return nil
 }
 

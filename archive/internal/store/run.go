@@ -12,6 +12,8 @@ import (
 	"sync/atomic"
 	"time"
 
+	"golang.org/x/sync/errgroup"
+
 	"github.com/moqmesh/moqmesh/internal/gate"
 	"github.com/moqmesh/moqmesh/internal/share"
 	"github.com/moqmesh/moqmesh/moq"
@@ -145,10 +147,13 @@ func (r *Run) End() error { return r.end(false) }
 func (r *Run) Replaced() error { return r.end(true) }
 
 func (r *Run) end(replaced bool) error {
-	var err error
+	const sideBySide = 16 // each track waits for the disk, and the next run waits for all
+	var ending errgroup.Group
+	ending.SetLimit(sideBySide)
 	for _, t := range r.Tracks() {
-		err = errors.Join(err, t.end(replaced))
+		ending.Go(func() error { return t.end(replaced) })
 	}
+	err := ending.Wait()
 	r.update(func() { r.state.Ended = true })
 	return errors.Join(err, r.Save())
 }
