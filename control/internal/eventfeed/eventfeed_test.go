@@ -293,3 +293,27 @@ func TestOneAccountLeavesFeedsForOthers(t *testing.T) {
 	_, err := p.join(store.Stream{ID: "other", Scope: "modest"})
 	must(t, err)
 }
+
+func TestRestartedPublisherWithoutARunInheritsOnlyPlannedEvents(t *testing.T) {
+	s := newSite(t)
+	first := s.encode("", time.Hour)
+	p, _ := s.instance()
+	shown := s.mustSend(p, events.Event{ID: "shown", Duration: time.Hour}, nil)
+	s.mustSend(p, events.Event{ID: "planned"}, new(shown.Time+30*time.Minute))
+	first.stop()
+
+	s.encode("", 0)
+	next := shown
+	for i := 0; next.Time > time.Hour; i++ { // the last frames of the first may still be on their way
+		next = s.mustSend(p, events.Event{ID: fmt.Sprint("next", i), Duration: time.Hour}, nil)
+	}
+	var kept []store.TimedEvent
+	testproc.Eventually(t, "the events are on the new timestamps", func() (err error) {
+		kept, err = s.store.TimedEvents().After(t.Context(), s.stream.ID, "", 0)
+		if err == nil && (len(kept) != 2 || kept[0].ID != "planned" || kept[0].Time > 35*time.Minute) {
+			return fmt.Errorf("the run has %+v", kept)
+		}
+		return err
+	})
+	s.watch().expect(t, kept[0], next)
+}

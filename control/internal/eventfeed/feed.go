@@ -30,6 +30,9 @@ const (
 	flushTime = time.Second
 	// advancePeriod is how often the writer learns the media time.
 	advancePeriod = 100 * time.Millisecond
+	// restartStep is how far timestamps must go back to show a new publisher, if its catalog names no run. A new
+	// subscription to the same publisher can begin a group earlier.
+	restartStep = 5 * time.Second
 )
 
 // feed publishes the events of one stream.
@@ -41,6 +44,7 @@ type feed struct {
 
 	changed  chan struct{} // the store has new events
 	sessions sync.WaitGroup
+	previous frameTime // the last frame of a run whose events have yet to be carried over; zero = there is none
 
 	polled   int64     // the highest sequence that Publisher.poll has seen
 	calls    int       // of Send, in progress
@@ -104,10 +108,11 @@ func (f *feed) serveRun(ctx context.Context) error {
 	}
 	origin.Publish(sidepath.Events.Path(f.stream.Namespace), b)
 
-	previous := f.clock.newest()
+	known := f.clock.newest()
+	f.previous = cmp.Or(f.previous, known)
 	work, ctx := errgroup.WithContext(ctx)
 	work.Go(func() error { return f.clock.follow(ctx, source) })
-	work.Go(func() error { return f.publish(ctx, track, previous) })
+	work.Go(func() error { return f.publish(ctx, track, known) })
 	return work.Wait()
 }
 
@@ -163,16 +168,17 @@ func awaitSource(ctx context.Context, relays *client.Relays, origin *moq.Origin,
 	}
 }
 
-// publish writes the events of the run that the clock follows. previous is the last frame of the run before; zero = there was
-// none.
-func (f *feed) publish(ctx context.Context, track *moq.TrackWriter, previous frameTime) error {
-	first, err := f.clock.after(ctx, previous)
+// publish writes the events of the run that the clock follows. known is the last frame before that run; zero = there
+// was none.
+func (f *feed) publish(ctx context.Context, track *moq.TrackWriter, known frameTime) error {
+	first, err := f.clock.after(ctx, known)
 	if err != nil {
 		return err
 	}
-	if err := f.carryOver(ctx, first, previous); err != nil {
+	if err := f.carryOver(ctx, first, f.previous); err != nil {
 		return err
 	}
+	f.previous = frameTime{}
 	// Group numbers start at the time, so that they grow across the publishers of the path.
 	writer := events.NewWriter(track, events.EventType, uint64(time.Now().UnixMilli()))
 	at := position{run: first.run, behind: true}
@@ -201,10 +207,20 @@ type position struct {
 	behind   bool // the store may have later ones
 }
 
+// epoch returns when the media time was 0, if it has run evenly.
+func (t frameTime) epoch() time.Time { return t.arrived.Add(-t.media) }
+
 // carryOver gives a run the events that earlier ones did not reach.
 func (f *feed) carryOver(ctx context.Context, first, previous frameTime) error {
 	ctx, cancel := context.WithTimeout(ctx, storeTimeout)
 	defer cancel()
+	if first.run == "" && previous.run == "" && first.media < previous.media-restartStep {
+		// Each instance has its own delay, so the line between the two publishers is drawn halfway.
+		between := previous.epoch().Add(first.epoch().Sub(previous.epoch()) / 2)
+		if err := f.cfg.Store.TimedEvents().Disown(ctx, f.stream.ID, between); err != nil {
+			return err
+		}
+	}
 	since := previous.arrived
 	if since.IsZero() {
 		since = first.arrived

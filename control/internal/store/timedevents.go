@@ -112,6 +112,19 @@ func (s TimedEvents) CarryOver(ctx context.Context, now time.Time, stream, run s
 	})
 }
 
+// replacedRun is the run of the events that [TimedEvents.Disown] has taken from a publisher without one.
+const replacedRun = "(replaced)"
+
+// Disown is for publishers whose catalog names no run. It makes the events of an earlier one those of another run: all
+// by whose timestamps the media time 0 was before epoch.
+func (s TimedEvents) Disown(ctx context.Context, stream string, epoch time.Time) error {
+	return s.db.changeUnsynced(ctx, "disown events", func(tx *sql.Tx) error {
+		const disown = `UPDATE timed_events SET run = $1 WHERE stream = $2 AND run = '' AND due_ms - time_ms < $3`
+		_, err := tx.ExecContext(ctx, disown, replacedRun, stream, toMs(epoch))
+		return err
+	})
+}
+
 // forgetTimedEvents deletes the events that are past their retention.
 func forgetTimedEvents(ctx context.Context, tx *sql.Tx, now time.Time) error {
 	_, err := tx.ExecContext(ctx, `DELETE FROM timed_events WHERE ends_ms <= $1`, retained(now))
