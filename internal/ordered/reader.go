@@ -230,6 +230,10 @@ func (r *Reader) read(now time.Time) (Item, bool) {
 			r.release(s.Source)
 			gone := errors.Is(err, moq.ErrExpired) || errors.Is(err, moq.ErrEvicted)
 			r.queue.Break(now, s, err, gone && !fetched || fetched && errors.Is(err, moq.ErrNotFound))
+			// Groups expire on a congested line, where a fetch would make those that wait expire as well.
+			if !fetched && !r.opts.Unordered && errors.Is(err, moq.ErrExpired) {
+				s.NeverFetch()
+			}
 		}
 	}
 	return Item{}, false

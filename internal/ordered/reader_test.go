@@ -6,6 +6,7 @@ import (
 	"fmt"
 	"io"
 	"strings"
+	"sync/atomic"
 	"testing"
 	"testing/synctest"
 	"time"
@@ -181,4 +182,41 @@ func TestLostConnectionIsNotTheEndOfTheTrack(t *testing.T) {
 	if _, err := r.reader.Next(t.Context()); err == nil || errors.Is(err, io.EOF) {
 		t.Errorf("the reader ends with %v", err)
 	}
+}
+
+// refuser is a publisher that counts the fetches, and has none of their groups.
+type refuser struct {
+	track   chan *moq.TrackWriter
+	fetches atomic.Int64
+}
+
+func (p *refuser) Open(w *moq.TrackWriter) { p.track <- w }
+
+func (p *refuser) Fetch(_ moq.TrackKey, w *moq.GroupWriter, _ uint64, _ uint8) (cancel func()) {
+	p.fetches.Add(1)
+	go w.Abort(moq.ErrNotFound)
+	return func() {}
+}
+
+// On a congested line the relay resets the groups that are too old. To fetch them would make the next ones late, too.
+func TestGroupThatIsTooOldIsNotFetched(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		p := &refuser{track: make(chan *moq.TrackWriter, 1)}
+		opts := Options{Policy: Policy{Deadline: time.Minute, Grace: time.Second, Fetches: 16}}
+		reader, err := Subscribe(moq.NewBroadcast(moq.NewCache(0), p), moq.TrackKey{Name: "video"}, everything, opts)
+		check(t, err)
+		defer reader.Close()
+		r := &rig{<-p.track, t, reader}
+		check(t, r.SetInfo(moq.TrackInfo{MaxAge: moq.Unlimited, Timescale: 1}))
+		g, err := r.Group(0)
+		check(t, err)
+		check(t, g.WriteFrame(moq.Frame{}))
+		r.write(1, 1)
+		r.expect(time.Second, "0")
+		g.Abort(moq.ErrExpired)
+		r.expect(time.Second, "expired:0.1-0 1")
+		if n := p.fetches.Load(); n != 0 {
+			t.Errorf("%d fetches, want none", n)
+		}
+	})
 }

@@ -12,6 +12,9 @@ func (q *Queue[T]) wantsFetch(s *Slot[T]) bool {
 	return q.Policy.Fetches > 0 && s.state == absent && !s.refused
 }
 
+// NeverFetch keeps a group that has broken off from being fetched.
+func (s *Slot[T]) NeverFetch() { s.refused = true }
+
 // Fetch returns a group that the caller has to fetch now, or nil and when to ask again; zero = only after an event.
 //
 // An unordered reader asks for the newest first, which the publisher is most likely to have. An ordered one asks for
