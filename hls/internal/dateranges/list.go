@@ -18,6 +18,8 @@ const (
 	sameTime = 5 * time.Second
 	// cutLag is how much later than the end of its span a publisher may still have been heard.
 	cutLag = time.Second
+	// maxOpenBreaks bounds the breaks that wait for their end. Each cue that ends one is compared with all of them.
+	maxOpenBreaks = 256
 )
 
 // perPlaylist bounds the tags of all timelines and runs together.
@@ -48,7 +50,7 @@ func List(spans []Span) (tags []playlist.DateRange, leftOut int) {
 		case it.attributes != "":
 			tags = append(tags, it.tag(it.Event.duration, "DURATION="+seconds(it.Event.duration), it.attributes))
 		case it.kind == scte35.Out:
-			open = append(open, openBreak{it, len(tags)})
+			open = append(open[len(open)/maxOpenBreaks:], openBreak{it, len(tags)})
 			tags = append(tags, it.tag(cmp.Or(it.signal.duration, maxBreak), it.planned(), "SCTE35-OUT="+it.section))
 		case it.kind == scte35.In:
 			tags = append(tags, open.end(it, tags))
@@ -113,29 +115,45 @@ func withoutRepeats(items []item) (kept []item) {
 		splice
 		kind scte35.Kind
 		text string
-		near int64
+		slot int64 // the date, in steps of sameTime
 	}
-	seen, span := make(map[content][]item), sameTime.Milliseconds()
+	seen, step := make(map[content][]sighting), sameTime.Milliseconds()
 	for _, beyond := range []bool{false, true} {
 		for _, it := range items {
 			if it.beyond != beyond {
 				continue
 			}
-			key := content{it.splice, it.kind, it.attributes, it.date / span}
+			key := content{it.splice, it.kind, it.attributes, it.date / step}
 			if it.section != "" && !it.hasID {
 				key.text = it.section
 			}
-			repeats := func(other item) bool {
-				return max(it.date-other.date, other.date-it.date) <= span && (it.section != "" || it.run != other.run)
+			repeats := func(s sighting) bool {
+				return s.first-step <= it.date && it.date <= s.last+step && (it.section != "" || it.run != s.run)
 			}
 			before, after := key, key
-			before.near, after.near = key.near-1, key.near+1
+			before.slot, after.slot = key.slot-1, key.slot+1
 			if !slices.ContainsFunc(slices.Concat(seen[before], seen[key], seen[after]), repeats) {
-				seen[key], kept = append(seen[key], it), append(kept, it)
+				seen[key], kept = withSighting(seen[key], it), append(kept, it)
 			}
 		}
 	}
 	return kept
+}
+
+// sighting spans the dates at which one run has the same content.
+type sighting struct {
+	run         string
+	first, last int64
+}
+
+// withSighting adds the date of an item to the sighting of its run.
+func withSighting(all []sighting, it item) []sighting {
+	i := slices.IndexFunc(all, func(s sighting) bool { return s.run == it.run })
+	if i < 0 {
+		return append(all, sighting{it.run, it.date, it.date})
+	}
+	all[i].first, all[i].last = min(all[i].first, it.date), max(all[i].last, it.date)
+	return all
 }
 
 // breaks are those that have begun and not ended, the newest last.
