@@ -276,3 +276,33 @@ func TestEventsWhenTranscoded(t *testing.T) {
 		}
 	})
 }
+
+// Each playlist of a recording has its own copy of the tags, so each counts for them.
+func TestTagsOfARecordingCountAsMemory(t *testing.T) {
+	simulate(t, func(w *world) {
+		defer w.archive(t.TempDir())()
+		const length = 8 * time.Second
+		e, s := w.marked('a'), w.server()
+		var plan []planned
+		for i := range 10 {
+			large := events.Event{ID: fmt.Sprint(i), Type: "bid", Value: []byte(`"` + strings.Repeat("x", 4000) + `"`)}
+			plan = append(plan, planned{3 * time.Second, 3 * time.Second, large.Record})
+		}
+		e.send(e.b, events.Track, events.EventType, length, plan...)
+		e.send(e.b, events.SCTE35Track, events.SCTE35Type, length)
+		e.air(withEvents())
+		e.playAndClose(length)
+		time.Sleep(2 * length)
+		size := w.want(s, w.videoURL(s, "cam/.rewind"), http.StatusOK).Body.Len()
+		var held int64
+		synctest.Wait()
+		for _, runs := range s.runs {
+			for _, v := range runs[0].views {
+				held += v.held
+			}
+		}
+		if size < 40_000 || held < int64(size) {
+			t.Errorf("a playlist of %d bytes counts as %d", size, held)
+		}
+	})
+}

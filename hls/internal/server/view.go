@@ -46,8 +46,21 @@ func (r *run) view(e *edition, q request) *view {
 		r.mu.Lock()
 		defer r.mu.Unlock()
 		r.noteExcessLocked(excess)
+		if r.views[key] == v { // else a newer version has taken over what it holds
+			tags := v.tagBytes()
+			_ = r.hold(tags) // as above
+			v.held += tags
+		}
 	})
 	return v
+}
+
+// tagBytes is about the memory for the view's date ranges, which its two documents repeat.
+func (v *view) tagBytes() (n int64) {
+	for _, r := range v.media.DateRanges {
+		n += 3 * int64(len(r.Attributes))
+	}
+	return n
 }
 
 // make returns how many date ranges are beyond the limit of a playlist.
