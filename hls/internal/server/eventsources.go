@@ -158,6 +158,9 @@ func (x *replayReader) read(ctx context.Context) {
 	err := retry(ctx, func() (bool, error) { return false, x.readGroups(ctx) })
 	if err == nil {
 		next := x.firstGroup()
+		if len(x.groups) > 0 { // the last one may still grow
+			next = x.replay.PastEvents(ctx, x.track.Name, next, x.groups[len(x.groups)-1].number, x.take)
+		}
 		err = retry(ctx, func() (progress bool, err error) {
 			start := moq.Start{Kind: moq.StartAt, Group: next}
 			err = x.replay.EventsFrom(ctx, x.track.Name, start, func(o feed.EventObject) {

@@ -1,12 +1,15 @@
 package feed
 
 import (
+	"cmp"
 	"context"
+	"errors"
 	"time"
 
 	"github.com/moqmesh/moqmesh/internal/backoff"
 	"github.com/moqmesh/moqmesh/internal/media/events"
 	"github.com/moqmesh/moqmesh/internal/media/timeline"
+	"github.com/moqmesh/moqmesh/internal/ordered"
 	"github.com/moqmesh/moqmesh/internal/sidepath"
 	"github.com/moqmesh/moqmesh/internal/timing"
 	"github.com/moqmesh/moqmesh/moq"
@@ -30,6 +33,52 @@ func (s Source) EventsFrom(ctx context.Context, track string, start moq.Start, t
 		take(EventObject{Group: f.Group, Written: timeline.Time(f.Timestamp, f.Timescale), Payload: f.Payload})
 	}
 	return nil
+}
+
+// PastEvents calls take with the objects of a recorded event timeline, from one group to below another. It fetches many
+// groups at a time: they are small, and a round trip for each would take minutes for a long recording. It passes over
+// short holes, stops at a long one or an error, and returns the group at which [Source.EventsFrom] has to go on.
+func (s Source) PastEvents(ctx context.Context, track string, from, to uint64, take func(EventObject)) (next uint64) {
+	const maxHole = 32 // groups, each of which costs a round trip
+	if from >= to {
+		return from
+	}
+	t, err := s.Hold(track)
+	if err != nil {
+		return from
+	}
+	defer t.Close()
+	for hole := 0; from < to && hole < maxHole; from, hole = next+1, hole+1 {
+		next, err = t.consecutiveEvents(ctx, from, to, take)
+		if !errors.Is(err, moq.ErrNotFound) {
+			return next
+		}
+		if next > from {
+			hole = 0
+		}
+	}
+	return from
+}
+
+// consecutiveEvents is [Source.PastEvents] up to the first group that it cannot get, which it returns with the reason.
+func (t *Track) consecutiveEvents(ctx context.Context, from, to uint64, take func(EventObject)) (uint64, error) {
+	const sideBySide = 32
+	objects := t.Read(from, metadataPriority, 0)
+	defer objects.Close()
+	for next := from; next < to; {
+		objects.SetFetches(int(min(to-next, sideBySide)))
+		switch item, err := objects.Next(ctx); {
+		case err != nil:
+			return next, err
+		case item.Kind == ordered.IsGap:
+			return next, cmp.Or(item.Gap.Err, moq.ErrTimeout)
+		case item.Kind == ordered.IsGroupEnd:
+			next++
+		default:
+			take(EventObject{item.Group, timeline.Time(item.Timestamp, item.Timescale), item.Payload})
+		}
+	}
+	return to, nil
 }
 
 // Events calls take with the objects of a live event timeline, from the oldest that its publisher keeps, until the
