@@ -186,10 +186,14 @@ func (s Source) Edge(ctx context.Context, t hlsindex.Track) (time.Duration, erro
 		return 0, err
 	}
 	defer track.Close()
-	if _, ok := track.First(ctx, 0); !ok && ctx.Err() != nil {
+	group, ok := track.First(ctx, 0)
+	if !ok && ctx.Err() != nil {
 		return 0, context.Cause(ctx)
 	}
-	group, _, _ := track.Track().Largest()
+	// The group that has arrived may have no frame yet, or be dropped as another subscriber leaves.
+	if largest, _, ok := track.Track().Largest(); ok {
+		group = largest
+	}
 	var first Frame
 	for first, err = range track.Frames(ctx, init, group, 0) {
 		break
