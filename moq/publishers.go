@@ -337,7 +337,8 @@ func (b *Broadcast) HoldFrom(key TrackKey, relay uint64) (t *Track, drop func(),
 		if t.heldFrom == nil {
 			t.heldFrom = make(map[uint64]int)
 		}
-		if t.heldFrom[relay] += n; t.heldFrom[relay] == 0 {
+		t.heldFrom[relay] += n
+		if t.heldFrom[relay] == 0 {
 			delete(t.heldFrom, relay)
 		}
 	}

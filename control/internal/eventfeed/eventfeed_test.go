@@ -147,7 +147,10 @@ func (s *site) watch() *viewer {
 	background(s.t, func(ctx context.Context) {
 		for timing.Sleep(ctx, 10*time.Millisecond) == nil {
 			path := sidepath.Events.Path(s.stream.Namespace)
-			for f := range client.Subscribe(ctx, s.relay+s.stream.Scope, path, events.Track, nil) {
+			for f, err := range client.Subscribe(ctx, s.relay+s.stream.Scope, path, events.Track, nil) {
+				if err != nil {
+					break // the API's next publisher is read anew
+				}
 				v.take(f.Frame)
 			}
 		}

@@ -171,7 +171,7 @@ func (u *subscription) publish(ctx context.Context) error {
 	defer leave()
 	if err := u.deliver(b, key); err != nil {
 		u.out.err = err
-		x.send(failedDone(x.id(), err))
+		_ = x.send(failedDone(x.id(), err)) // the peer may have left
 		x.finish()
 		return err
 	}

@@ -171,7 +171,8 @@ func (d *discovery) takeSource(namespace string) *upstream {
 
 func (d *discovery) giveSource(namespace string) {
 	source := d.sources[namespace]
-	if source.users--; source.users == 0 {
+	source.users--
+	if source.users == 0 {
 		delete(d.sources, namespace)
 	}
 }

@@ -85,7 +85,8 @@ func (s *Session) readRequest(q *request) (lite.BidiStream, error) {
 	kind := lite.BidiStream(t)
 	if extended, ok := trackRequests[kind]; ok && s.peer.Config.Tracks {
 		kind, q.tracks = extended, true
-		if q.relay, err = wire.QUIC.ReadVarint(q.r); err != nil {
+		q.relay, err = wire.QUIC.ReadVarint(q.r)
+		if err != nil {
 			return kind, fmt.Errorf("read request: %w", err)
 		}
 	}
