@@ -52,10 +52,11 @@ export class TrackWriter {
         priority: number;
         maxAge: number;
     };
-    /** Publishes a message, as a group of its own. It throws if the track is closed.
-     * @param {Uint8Array | string} payload that nobody changes any more; text is sent as UTF-8
-     * @param {number} [timestamp] in units of the timescale; by default the time since 1970 */
-    write(payload: Uint8Array | string, timestamp?: number): void;
+    /** Publishes a message, as a group of its own. It throws if the track is closed, or the message cannot be sent.
+     * @param {string | ArrayBuffer | ArrayBufferView} payload up to 32 MiB that nobody changes any more; text is sent as
+     *   UTF-8
+     * @param {number} [timestamp] in whole units of the timescale; by default the time since 1970 */
+    write(payload: string | ArrayBuffer | ArrayBufferView, timestamp?: number): void;
     /** Ends the group before, and begins another. @param {number} [sequence] higher than those before */
     group(sequence?: number): GroupWriter;
     /** The sequence of the next group. */

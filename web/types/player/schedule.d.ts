@@ -46,6 +46,14 @@ export type Item = {
     group?: number;
 };
 /**
+ * What is remembered of an item. until: the time up to which it applies, and its publisher repeats it.
+ */
+export type Seen = {
+    time: number;
+    until: number;
+    source: number;
+};
+/**
  * late: how long after its time it is handed out.
  */
 export type Due = {
