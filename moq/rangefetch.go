@@ -1,6 +1,7 @@
 package moq
 
 import (
+	"context"
 	"iter"
 	"slices"
 )
@@ -59,6 +60,13 @@ func (b *Broadcast) Sources(key TrackKey, relay uint64) iter.Seq2[Source, uint64
 	}
 }
 
+// WatchPublisher returns a function that reports whether the broadcast has ended or got another publisher since this
+// call. For a shared namespace that includes the restart of a track at any relay.
+func (b *Broadcast) WatchPublisher() (changed func() bool) {
+	first := b.publisher.Load()
+	return func() bool { return b.publisher.Load() != first || b.Err() != nil }
+}
+
 // Source returns the source to fetch from, which is nil while no route leads to it. local: this process publishes the
 // track, so a group that is not here does not exist.
 func (t *Track) Source() (s Source, local bool) { return t.supply(), !t.b.sourced }
@@ -84,14 +92,15 @@ func (t *Track) Backfill(sequence uint64) *GroupWriter {
 	return &GroupWriter{g: &Group{Sequence: sequence, track: t, backfill: true}}
 }
 
-// Keep completes a group from [Track.Backfill], and caches it for later fetches.
-func (w *GroupWriter) Keep() {
+// Keep completes a group from [Track.Backfill], and caches it for later fetches. lifetime is the [Track.Lifetime] from
+// before the group was requested; if that has ended, the group is not cached.
+func (w *GroupWriter) Keep(lifetime context.Context) {
 	g, t := w.g, w.g.track
 	defer t.cache.enforce()
 	t.mu.Lock()
 	defer t.mu.Unlock()
 	growing := t.largestObjectLocked().group <= g.Sequence
-	if growing || w.left > 0 || t.err != nil || t.orphan || t.fetched[g.Sequence] != nil {
+	if growing || w.left > 0 || t.err != nil || t.orphan || t.fetched[g.Sequence] != nil || lifetime.Err() != nil {
 		return
 	}
 	if t.fetched == nil {

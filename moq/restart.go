@@ -3,6 +3,8 @@ package moq
 import (
 	"bytes"
 	"cmp"
+	"context"
+	"errors"
 	"math"
 	"slices"
 )
@@ -120,6 +122,7 @@ func (t *Track) restartLocked(f *feed) {
 			t.feeds.dismiss(old)
 		}
 	}
+	t.endLifetimeLocked(ErrRestarted)
 	t.dropGroupsLocked(ErrUnroutable)
 	t.datagrams.forget()
 	t.omissions = nil
@@ -131,6 +134,27 @@ func (t *Track) restartLocked(f *feed) {
 	f.tookOver, f.resume = f.local, nil
 	f.signal()
 	t.notifyLocked()
+}
+
+// Lifetime returns a context that ends when the track's group numbers may begin to stand for another publisher's
+// objects. Its cause is an ErrUnroutable.
+func (t *Track) Lifetime() context.Context {
+	t.mu.Lock()
+	defer t.mu.Unlock()
+	if t.lifetime == nil {
+		t.lifetime, t.endLifetime = context.WithCancelCause(context.Background())
+	}
+	if errors.Is(t.err, ErrUnroutable) {
+		t.endLifetime(t.err)
+	}
+	return t.lifetime
+}
+
+func (t *Track) endLifetimeLocked(cause error) {
+	if t.lifetime != nil {
+		t.endLifetime(cause)
+		t.lifetime, t.endLifetime = nil, nil
+	}
 }
 
 // followRestartLocked is for a feed that ends because its relay has restarted the track. Unless a newer publisher

@@ -3,6 +3,7 @@ package moq
 import (
 	"cmp"
 	"context"
+	"errors"
 	"slices"
 	"sort"
 	"sync"
@@ -48,6 +49,9 @@ type Track struct {
 	orphan    bool // its broadcast has been removed, so nothing is kept
 
 	heldFrom map[uint64]int // holders from HoldFrom, by relay
+
+	lifetime    context.Context // nil until Lifetime is called, and after a restart
+	endLifetime context.CancelCauseFunc
 
 	properties *TrackProperties // nil for a track of plain frames
 	omissions  []omission       // see omission.go
@@ -306,6 +310,9 @@ func (t *Track) closeLocked(err error) {
 		return
 	}
 	t.err = err
+	if errors.Is(err, ErrUnroutable) {
+		t.endLifetimeLocked(err)
+	}
 	t.dropGroupsLocked(err)
 	t.feeds.keepOnly(nil)
 	t.notifyLocked()

@@ -2,6 +2,8 @@ package ietf_test
 
 import (
 	"fmt"
+	"slices"
+	"strings"
 	"testing"
 	"testing/synctest"
 	"time"
@@ -131,5 +133,50 @@ func TestRestartReplacesAllFormerPublishers(t *testing.T) {
 				})
 			})
 		}
+	}
+}
+
+// The rest of the range would be another publisher's, or missing. Of several stalled fetches, all but one are suspended.
+func TestRestartResetsRunningFetches(t *testing.T) {
+	var objects []item
+	for n := range uint64(120) {
+		objects = append(objects, item{group: n / 2, id: n % 2, payload: strings.Repeat("o", 100_000)})
+	}
+	for _, at := range [][2]int{{0, 0}, {2, 2}, {2, 0}} {
+		t.Run(fmt.Sprintf("%d links, watched at relay %d", at[0], at[1]), func(t *testing.T) {
+			synctest.Test(t, func(t *testing.T) {
+				r := row{newChain(t, 1, slices.Repeat([]string{defaultLink}, at[0])...), moqt.Draft22}
+				old := r.offerAt(r.relays[0], r.v, cameraTrack, nil)
+				r.askAt(r.relays[at[1]], cameraTrack, moqt.Params{})
+				pass(time.Second)
+				old.sendGroups("old", 60)
+				r.keep(old.speaker, objects)
+				var readers []func() *heard
+				for range 3 {
+					readers = append(readers, r.stallFetch(between(0, 59), moqt.Ascending))
+				}
+				r.serve(3 * time.Second)
+				next := r.offerAt(r.relays[0], r.v, cameraTrack, nil)
+				next.sendGroups("new", 0, 60)
+				r.keep(next.speaker, stepped(60, 1))
+				r.serve(time.Second)
+				for i, read := range readers {
+					stream := read()
+					for n := 0; n < 40 && !stream.over.Load(); n++ {
+						r.serve(200 * time.Millisecond)
+					}
+					if !stream.over.Load() || stream.fin.Load() {
+						t.Errorf("fetch %d is not reset; FIN: %t", i, stream.fin.Load())
+					}
+				}
+				r.askAt(r.last(), cameraTrack, moqt.Params{})
+				pass(time.Second)
+				next.sendGroups("new", 61)
+				got, _ := r.fetchRange(r.last(), r.v, between(1, 59), moqt.Params{}).fetchedObjects(0)
+				if slices.ContainsFunc(got, func(o item) bool { return o.payload == objects[0].payload }) {
+					t.Error("a later fetch gets objects of the former publisher")
+				}
+			})
+		})
 	}
 }

@@ -107,7 +107,7 @@ func (f *Fetch) sendOneByOne(ctx context.Context, r Request) error {
 			absent = 0
 		case !errors.Is(err, moq.ErrNotFound) && !errors.Is(err, ErrInvalid):
 			return err
-		case absent == maxAbsent:
+		case absent == maxAbsent, f.track.Err() != nil: // a track that has failed finds no group, without asking
 			return ErrUnknown
 		default:
 			absent++
@@ -214,6 +214,8 @@ func (f *Fetch) copy(ctx context.Context, r Request, g groupReader) (next uint64
 		part, state, ok, err := g.Next()
 		switch {
 		case err != nil:
+		case part.Start && f.replaced() != nil:
+			err = f.replaced()
 		case !ok && state == moq.Done, part.Start && part.ID() > r.To.ID:
 			return next, true, nil
 		case !ok:

@@ -1,6 +1,8 @@
 package fetchrange
 
 import (
+	"context"
+
 	"github.com/moqmesh/moqmesh/moq"
 	"github.com/moqmesh/moqmesh/moq/session/internal/ingress"
 )
@@ -18,6 +20,8 @@ type keeper struct {
 	track   *moq.Track // nil: it is not live here, and nothing is cached
 	request Request    // that the objects answer
 	window  *Window    // of their source
+
+	lifetime context.Context // of track, when the fetch began
 
 	group uint64
 	begun bool             // an object of group has passed
@@ -62,7 +66,7 @@ func (k *keeper) write(p []byte) {
 // endGroup is called when no more objects of the group follow.
 func (k *keeper) endGroup() {
 	if k.w != nil {
-		k.w.Keep()
+		k.w.Keep(k.lifetime)
 		k.drop()
 	}
 }

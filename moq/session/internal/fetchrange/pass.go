@@ -21,9 +21,12 @@ func (f *Fetch) pass(ctx context.Context, source moq.Source, r Request) error {
 	if f.patience() == 0 {
 		return moq.ErrTimeout
 	}
-	keeper := keeper{track: f.track, window: ranged.Window()}
+	keeper := keeper{track: f.track, lifetime: f.lifetime, window: ranged.Window()}
 	defer keeper.drop()
 	for todo, resumed := []Request{r}, false; len(todo) > 0; resumed = true {
+		if resumed && f.publisherChanged != nil && f.publisherChanged() {
+			return moq.ErrRestarted
+		}
 		rest, err := f.passOnce(ctx, ranged, todo[0], &keeper)
 		if resumed && errors.Is(err, ErrUnsupported) { // the caller must not start again
 			return ErrUnknown
@@ -50,6 +53,9 @@ func (f *Fetch) passOnce(ctx context.Context, source Source, r Request, k *keepe
 	for answered := false; ; answered = true {
 		e, err := f.next(ctx, q, answered)
 		if err != nil {
+			return nil, err
+		}
+		if err := f.replaced(); err != nil {
 			return nil, err
 		}
 		switch e.kind {

@@ -1,6 +1,7 @@
 package fetchrange
 
 import (
+	"cmp"
 	"context"
 	"errors"
 	"time"
@@ -26,6 +27,9 @@ type Fetch struct {
 	track    *moq.Track // nil while the request only passes through
 	priority uint8      // from the publisher, for plain frames
 	accepted bool
+
+	lifetime         context.Context // of track, when the fetch began; nil without a track
+	publisherChanged func() bool     // stands in for lifetime while the request only passes through; otherwise nil
 }
 
 // Serve answers a standalone FETCH. If the track is not live here, the request goes upstream without a subscription.
@@ -54,6 +58,8 @@ func (f *Fetch) Serve(ctx context.Context, b *moq.Broadcast, key moq.TrackKey) e
 // forward passes the whole request to the first publisher that has the track. It returns ErrUnsupported if the
 // caller has to hold the track instead.
 func (f *Fetch) forward(ctx context.Context, b *moq.Broadcast) error {
+	f.publisherChanged = b.WatchPublisher()
+	defer func() { f.publisherChanged = nil }()
 	err := ErrUnsupported
 	for source, relay := range b.Sources(f.key, f.Relay) {
 		r := f.Request
@@ -84,7 +90,7 @@ func (f *Fetch) serveHeld(ctx context.Context, t *moq.Track) error {
 	if f.To.Before(f.From) {
 		return ErrInvalid
 	}
-	err := f.sendRange(ctx)
+	err := f.sendUntilReplaced(ctx)
 	if err == nil && !f.accepted && !known {
 		return ErrInvalid
 	}
@@ -96,11 +102,28 @@ func (f *Fetch) ServeExactly(ctx context.Context, t *moq.Track) error {
 	if err := f.describe(ctx, t); err != nil {
 		return err
 	}
-	return f.finish(ctx, f.sendRange(ctx))
+	return f.finish(ctx, f.sendUntilReplaced(ctx))
+}
+
+// sendUntilReplaced is sendRange, but fails as soon as another publisher replaces the track.
+func (f *Fetch) sendUntilReplaced(ctx context.Context) error {
+	ctx, cancel := context.WithCancelCause(ctx)
+	defer cancel(nil)
+	defer context.AfterFunc(f.lifetime, func() { cancel(f.replaced()) })()
+	err := f.sendRange(ctx)
+	return cmp.Or(f.replaced(), err)
+}
+
+// replaced returns an error if the track may have got another publisher's objects since the fetch began.
+func (f *Fetch) replaced() error {
+	if f.lifetime == nil || f.lifetime.Err() == nil {
+		return nil
+	}
+	return context.Cause(f.lifetime)
 }
 
 func (f *Fetch) describe(ctx context.Context, t *moq.Track) error {
-	f.track, f.key = t, t.Key()
+	f.track, f.key, f.lifetime = t, t.Key(), t.Lifetime()
 	return f.await(ctx, func(ctx context.Context) error {
 		info, err := t.Info(ctx)
 		f.priority = info.Priority
