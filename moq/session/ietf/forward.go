@@ -26,6 +26,12 @@ func (u *subscription) forwardsLocked() bool {
 	return !u.m.Params.Forward.OK || u.m.Params.Forward.V
 }
 
+func (u *subscription) paused() bool {
+	u.forwarding.mu.Lock()
+	defer u.forwarding.mu.Unlock()
+	return !u.forwardsLocked()
+}
+
 // setForward applies the FORWARD of an update, which can be absent. It returns the largest object. If the subscription
 // is resumed, exactly the objects that arrive after that are sent.
 func (u *subscription) setForward(forward moqt.Optional[bool]) place {

@@ -184,3 +184,76 @@ func TestJoiningFetchAtIdleRelays(t *testing.T) {
 		}
 	})
 }
+
+// fills returns the groups on each fill stream that has ended with FIN, by request id.
+func (s *speaker) fills(order moqt.GroupOrder) map[uint64][]uint64 {
+	all := make(map[uint64][]uint64)
+	for _, h := range s.unis {
+		b := h.said.Bytes()
+		if header, n, err := moqt.ParseFetchHeader(b, s.v); err == nil && n > 0 && h.fin.Load() {
+			for _, o := range s.parseFetched(b[n:], order) {
+				all[header.RequestID] = append(all[header.RequestID], o.group)
+			}
+		}
+	}
+	return all
+}
+
+func TestMustFillOnUpdateUnlessPaused(t *testing.T) {
+	throughRelays(t, func(t *testing.T, c *chain) {
+		p, _, _ := c.live(moqt.Draft22, stepped(4, 1))
+		fill := func(from uint64) *moqt.Fill { return &moqt.Fill{Filter: moqt.Some(between(from, 99))} }
+		viewer := c.view(moqt.Draft22, moqt.Params{
+			Forward: moqt.Some(false), Filter: moqt.Some(moqt.Filter{Kind: moqt.FilterNextObject}), Fill: fill(0),
+		})
+		viewer.tell(moqt.RequestUpdate{RequestID: 2, Params: moqt.Params{Fill: fill(0)}})
+		p.sendGroups("g", 4)
+		pass(time.Second)
+		viewer.tell(moqt.RequestUpdate{RequestID: 4, Params: moqt.Params{Forward: moqt.Some(true), Fill: fill(2)}})
+		viewer.tell(moqt.RequestUpdate{RequestID: 6, Params: moqt.Params{Fill: fill(4)}})
+		viewer.tell(moqt.RequestUpdate{RequestID: 8})
+		c.serve(3 * time.Second)
+		if got, want := fmt.Sprint(viewer.fills(0)), "map[4:[2 3 4] 6:[4]]"; got != want {
+			t.Errorf("the fills are %s, want %s", got, want)
+		}
+		p.end(moqt.DoneTrackEnded)
+		pass(3 * time.Second)
+		done := answerAs[moqt.PublishDone](viewer.speaker)
+		if streams := uint64(len(viewer.unis) - 1); done.Status != moqt.DoneTrackEnded || done.Streams.V != streams {
+			t.Errorf("it ends with %+v after %d streams", done, streams)
+		}
+	})
+}
+
+// The ids of groups are sent as differences, so a viewer who expects the other order reads other ids.
+func TestMustFillInTheOrderOfTheSubscription(t *testing.T) {
+	throughRelays(t, func(t *testing.T, c *chain) {
+		c.live(moqt.Draft22, stepped(9, 1))
+		viewer := c.view(moqt.Draft22, moqt.Params{
+			GroupOrder: moqt.Descending, Filter: moqt.Some(moqt.Filter{Kind: moqt.FilterNextObject}),
+			Fill: &moqt.Fill{Filter: moqt.Some(between(6, 8))},
+		})
+		c.serve(3 * time.Second)
+		if got, want := fmt.Sprint(viewer.fills(moqt.Descending)), "map[0:[8 7 6]]"; got != want {
+			t.Errorf("the fills are %s, want %s", got, want)
+		}
+	})
+}
+
+func TestTooManyFillsEndTheSubscription(t *testing.T) {
+	throughRelays(t, func(t *testing.T, c *chain) {
+		_, _, viewer := c.live(moqt.Draft22, stepped(4, 1))
+		for n := range uint64(5) { // the publisher does not answer
+			fill := &moqt.Fill{Filter: moqt.Some(between(0, 3))}
+			viewer.tell(moqt.RequestUpdate{RequestID: 2 + 2*n, Params: moqt.Params{Fill: fill}})
+		}
+		pass(time.Second)
+		if m, _ := viewer.answer().(moqt.RequestError); m.Code != moqt.ExcessiveLoad {
+			t.Errorf("the answers are %+v", viewer.answers())
+		}
+		pass(15 * time.Second)
+		if done := answerAs[moqt.PublishDone](viewer.speaker); done.Status != moqt.DoneUpdateFailed {
+			t.Errorf("it ends with %v", done.Status)
+		}
+	})
+}

@@ -1,6 +1,7 @@
 package ietf
 
 import (
+	"cmp"
 	"context"
 	"errors"
 	"sync"
@@ -27,6 +28,7 @@ type subscription struct {
 	filling sync.WaitGroup          // sends past objects
 	revoke  context.CancelCauseFunc // ends the context of listen
 	filled  atomic.Uint64           // streams opened for that
+	fills   atomic.Int32            // number of fills that are running
 
 	forwarding forwarding
 }
@@ -116,7 +118,7 @@ func (u *subscription) handle(m moqt.Message) error {
 
 // begin finds the track and accepts the subscription.
 func (u *subscription) begin(ctx context.Context) error {
-	if len(u.m.Params.Ranges) > 0 {
+	if hasRangeFilters(u.m.Params) {
 		return errUnsupported
 	}
 	b, suffix, err := u.s.findWithin(ctx, u.m.Track.Namespace, u.m.Params.RendezvousTimeout.V)
@@ -160,7 +162,7 @@ func (u *subscription) begin(ctx context.Context) error {
 		u.s.serving.remove(u.x.id())
 		return err
 	}
-	u.fill(ctx)
+	u.fill(ctx, u.x.id(), u.m.Params.Fill, u.at)
 	if forwards(u.m.Params) {
 		u.v.Resume()
 	}
@@ -213,24 +215,36 @@ func (u *subscription) accepted(info moq.TrackInfo) moqt.SubscribeOK {
 // forwards reports whether the peer wants objects now.
 func forwards(p moqt.Params) bool { return !p.Forward.OK || p.Forward.V }
 
-// fill sends the requested objects before the subscription's start.
-func (u *subscription) fill(ctx context.Context) {
-	f := u.m.Params.Fill
-	if f == nil || !u.at.OK {
+// hasRangeFilters reports whether a subscription or its fill has range filters, which are not supported.
+func hasRangeFilters(p moqt.Params) bool {
+	return len(p.Ranges) > 0 || p.Fill != nil && len(p.Fill.Ranges) > 0
+}
+
+// maxFills is how many fills a subscription can have at a time. They need no stream of the peer, so nothing else limits
+// them.
+const maxFills = 4
+
+// fill sends the objects that f, which can be nil, asks for, up to the largest one. id is that of the message with f.
+// A paused subscription gets no fill, not even when it is resumed.
+func (u *subscription) fill(ctx context.Context, id uint64, f *moqt.Fill, largest place) {
+	if f == nil || !largest.OK || u.paused() {
 		return
 	}
-	part, ok := before(orFilter(f.Filter, u.m.Params.Filter), u.at)
+	part, ok := before(orFilter(f.Filter, u.m.Params.Filter), largest)
 	if !ok {
 		return
 	}
-	params := moqt.Params{GroupOrder: f.GroupOrder, FillTimeout: f.Timeout, Priority: u.m.Params.Priority}
+	order := cmp.Or(f.GroupOrder, u.m.Params.GroupOrder)
+	params := moqt.Params{GroupOrder: order, FillTimeout: f.Timeout, Priority: u.m.Params.Priority}
 	merge(&params.Priority, f.Priority)
-	p := u.s.newFetchReply(ctx, u.x.id(), params)
+	p := u.s.newFetchReply(ctx, id, params)
 	p.ready = func(fetchrange.Answer) error {
 		u.filled.Add(1)
 		return nil
 	}
+	u.fills.Add(1)
 	u.filling.Go(func() {
+		defer u.fills.Add(-1)
 		err := p.sendSpan(ctx, u.v.Track(), part)
 		if err != nil && p.stream == nil && !errors.Is(err, fetchrange.ErrInvalid) && ctx.Err() == nil {
 			p.fetch.Refuse(ctx) // only a stream that is reset after its header can report the failure

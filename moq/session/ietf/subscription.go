@@ -13,7 +13,7 @@ func (u *subscription) follow(asked context.Context) {
 	for running := true; running; {
 		select {
 		case m := <-u.updates:
-			running = u.update(m)
+			running = u.update(asked, m)
 		case <-u.v.Done():
 			running = false
 		case <-asked.Done():
@@ -55,11 +55,14 @@ func (u *subscription) done(left bool) moqt.PublishDone {
 
 // update applies a REQUEST_UPDATE. It returns false if that is not possible, and the subscription
 // ends.
-func (u *subscription) update(m moqt.RequestUpdate) bool {
+func (u *subscription) update(asked context.Context, m moqt.RequestUpdate) bool {
 	p := &u.m.Params
-	if len(m.Params.Ranges) > 0 || m.Params.Fill != nil {
-		u.x.send(moqt.RequestError{RequestID: m.RequestID, Code: moqt.NotSupported, Reason: errUnsupported.Error()})
-		u.out.err = errUpdate
+	if hasRangeFilters(m.Params) {
+		u.refuseUpdate(m, errUnsupported)
+		return false
+	}
+	if m.Params.Fill != nil && u.fills.Load() >= maxFills {
+		u.refuseUpdate(m, errTooMuch)
 		return false
 	}
 	if err := u.s.renew(u.x, m); err != nil {
@@ -80,7 +83,15 @@ func (u *subscription) update(m moqt.RequestUpdate) bool {
 		ok.Params.Largest = at
 	}
 	_ = u.x.send(ok) // follow notices the end of the request
+	u.fill(asked, m.RequestID, m.Params.Fill, at)
 	return true
+}
+
+// refuseUpdate answers an update that is not possible, which ends the subscription.
+func (u *subscription) refuseUpdate(m moqt.RequestUpdate, err error) {
+	code, reason := requestCode(err)
+	_ = u.x.send(moqt.RequestError{RequestID: m.RequestID, Code: code, Reason: reason}) // follow notices a failure
+	u.out.err = errUpdate
 }
 
 // merge applies a value of an update, if present.
