@@ -84,7 +84,7 @@ func (u *upstream) fetch(ctx context.Context, key moq.TrackKey, g *moq.GroupWrit
 
 // FetchRange implements [fetchrange.Source].
 func (u *upstream) FetchRange(ctx context.Context, key moq.TrackKey, r fetchrange.Request, to fetchrange.Sink) error {
-	if u.barred() {
+	if u.barred(key) {
 		return moq.ErrNotFound
 	}
 	if !u.s.answersRanges() {

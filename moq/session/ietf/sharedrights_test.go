@@ -47,3 +47,31 @@ func TestPublisherOfAPrefixNeedsPermission(t *testing.T) {
 		try(r, above, r.relays[1])
 	})
 }
+
+// A request can reach the relay of the prefix before the longer namespace does, and lasts beyond that.
+func TestPublisherOfAPrefixNeedsPermissionBeforeTheAnnouncement(t *testing.T) {
+	left := moqt.Track{Namespace: moqt.SplitPath(camera + "/left"), Name: "video"}
+	eachPlacing(t, func(r row, first, second *side) {
+		restricted := *first
+		restricted.access.Publish = func(path string) bool { return path == camera }
+		above := r.advertiseAt(&restricted, "video")
+		var watching []*receiver
+		for _, at := range r.relays {
+			watching = append(watching, r.askAt(at, left, moqt.Params{RendezvousTimeout: moqt.Some(time.Minute)}))
+			r.speak(at, r.v).ask(func(id uint64) moqt.Message {
+				return moqt.Fetch{RequestID: id, Kind: moqt.FetchStandalone, Track: left, Range: between(0, 9)}
+			})
+		}
+		answerAll(above)
+		video := r.offerAt(second, r.v, left, nil)
+		answerAll(above)
+		pass(2 * time.Second)
+		video.sendGroups("v", 0)
+		expect(watching, false, "v0")
+		subscribes, _ := requestsTo[moqt.Subscribe](above.speaker)
+		fetches, _ := requestsTo[moqt.Fetch](above.speaker)
+		if len(subscribes)+len(fetches) > 0 {
+			r.t.Errorf("the publisher of the prefix gets %d subscriptions and %d fetches", len(subscribes), len(fetches))
+		}
+	})
+}

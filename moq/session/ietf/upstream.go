@@ -70,7 +70,7 @@ func (u *upstream) track(key moq.TrackKey) moqt.Track {
 
 // run serves a track until it ends.
 func (u *upstream) run(ctx context.Context, w *moq.TrackWriter) error {
-	if u.barred() {
+	if u.barred(w.Key()) {
 		return moq.ErrNotFound
 	}
 	defer u.timescales.Delete(w.Key())
