@@ -259,6 +259,9 @@ func (w *TrackWriter) depart(err error, lost bool) bool {
 		t.changed.Open()
 		return true
 	}
+	if err == errFinished {
+		t.endReason = f.endReason
+	}
 	gone := departure{err: err, since: f.offered, answered: f.answered, lost: lost}
 	s.departed[feeder{f.source, f.relay}] = gone
 	if gone.weight() >= s.outcome.weight() {

@@ -55,6 +55,7 @@ type Track struct {
 
 	properties *TrackProperties // nil for a track of plain frames
 	omissions  []omission       // see omission.go
+	endReason  string           // see EndReason
 	request    groupRequest
 	reported   largestObject
 	layered    bool // it has had objects whose id may not be the index of their frame
@@ -114,6 +115,13 @@ func (t *Track) Err() error {
 	t.mu.Lock()
 	defer t.mu.Unlock()
 	return t.err
+}
+
+// EndReason returns what the publisher who has finished the track last has said about that, if anything.
+func (t *Track) EndReason() string {
+	t.mu.Lock()
+	defer t.mu.Unlock()
+	return t.endReason
 }
 
 // wait blocks until ready returns true or ctx ends. ready is called with the lock held.

@@ -93,6 +93,7 @@ func (p *pull) follow(ctx context.Context) (over bool, err error) {
 			err = p.settle(ctx, done)
 			p.x.done() // tells the peer that everything has arrived
 			if err == nil {
+				p.w.SetEndReason(done.Reason)
 				ingress.Finish(p.w)
 			}
 			return true, err

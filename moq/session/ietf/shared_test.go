@@ -554,7 +554,7 @@ func TestRefusalsArriveAsSent(t *testing.T) {
 
 func TestEndsArriveAsSent(t *testing.T) {
 	for _, want := range []moqt.DoneStatus{
-		moqt.DoneGoingAway, moqt.DoneUnauthorized, moqt.DoneExpired, moqt.DoneExcessiveLoad,
+		moqt.DoneTrackEnded, moqt.DoneGoingAway, moqt.DoneUnauthorized, moqt.DoneExpired, moqt.DoneExcessiveLoad,
 	} {
 		t.Run(want.String(), func(t *testing.T) {
 			synctest.Test(t, func(t *testing.T) {
@@ -574,6 +574,24 @@ func TestEndsArriveAsSent(t *testing.T) {
 			})
 		})
 	}
+}
+
+func TestEndOfTheLastPublisherArrivesAsSent(t *testing.T) {
+	eachPlacing(t, func(r row, first, second *side) {
+		one, other := r.offerAt(first, r.v, cameraTrack, nil), r.offerAt(second, r.v, cameraTrack, nil)
+		viewers := r.askEverywhere(cameraTrack)
+		one.sendGroups("g", 0)
+		other.sendGroups("g", 0, 1)
+		one.tell(moqt.PublishDone{Status: moqt.DoneTrackEnded, Streams: moqt.Some(one.opened), Reason: "moving"})
+		pass(3 * time.Second)
+		other.end(moqt.DoneTrackEnded)
+		pass(5 * time.Second)
+		for i, v := range viewers {
+			if got := answerAs[moqt.PublishDone](v.speaker); got.Status != moqt.DoneTrackEnded || got.Reason != "bye" {
+				r.t.Errorf("viewer %d is told %+v", i, got)
+			}
+		}
+	})
 }
 
 func TestRendezvousInAKnownNamespace(t *testing.T) {

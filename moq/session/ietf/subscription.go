@@ -1,6 +1,7 @@
 package ietf
 
 import (
+	"cmp"
 	"context"
 	"errors"
 
@@ -35,7 +36,8 @@ func (u *subscription) follow(asked context.Context) {
 
 // done returns the final message of the subscription.
 func (u *subscription) done(left bool) moqt.PublishDone {
-	m := moqt.PublishDone{RequestID: u.x.id(), Status: moqt.DoneTrackEnded, Reason: "track ended"}
+	m := moqt.PublishDone{RequestID: u.x.id(), Status: moqt.DoneTrackEnded}
+	m.Reason = cmp.Or(u.out.standing.Reason, "track ended")
 	switch {
 	case u.out.err != nil:
 		m = failedDone(u.x.id(), u.out.err)

@@ -18,6 +18,15 @@ func (c *pull) readAnswers() error {
 	ended := c.s.v < lite.V05
 	var buf []byte
 	for {
+		if c.s.routesTracks() {
+			reason, err := readEndReason(r)
+			if err != nil {
+				return err
+			}
+			if reason != "" {
+				c.w.SetEndReason(reason)
+			}
+		}
 		if c.objects {
 			c.readStreamCount(r)
 		}

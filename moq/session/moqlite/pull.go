@@ -286,8 +286,9 @@ func (c *pull) datagram(d moq.Datagram) error {
 
 // finish ends the track after the peer has ended it.
 func (c *pull) finish(ctx context.Context, err error) error {
-	if finished(err) { // the peer has given the last objects time to arrive
+	if reason, ok := finished(err); ok { // the peer has given the last objects time to arrive
 		c.stream.Close()
+		c.w.SetEndReason(reason)
 		c.w.Finish()
 		return nil
 	}

@@ -25,6 +25,7 @@ type served struct {
 	answers   []byte // control messages that were not written yet
 	began     bool   // SUBSCRIBE_START was sent
 	ended     bool   // SUBSCRIBE_END was sent
+	explained bool   // answerEndReason was sent
 	uncounted bool   // streams do not match groups, and answerStreams was not sent yet
 
 	broadcast string
@@ -81,6 +82,10 @@ func (v *served) Settle(at egress.Standing) (over, retry bool) {
 	if at.Known && !v.ended && v.s.v >= lite.V05 && (at.Drained || v.began && v.s.v < lite.V07WIP) {
 		v.ended = true
 		v.answers = lite.SubscribeEnd{Group: at.End, Streams: at.Streams}.Append(v.answers, v.s.v)
+	}
+	if at.Drained && !at.Open && v.tracks && at.Reason != "" && !v.explained {
+		v.explained = true
+		v.answers = appendEndReason(v.answers, at.Reason)
 	}
 	if at.Drained && !at.Open && v.uncounted {
 		v.uncounted = false

@@ -83,7 +83,7 @@ func endOnDeparture(ctx context.Context, v *egress.Delivery, out *served, relay 
 		left, reason := v.Track().AwaitDeparture(now, relay)
 		cancel()
 		if left {
-			out.departure.Store(new(cmp.Or(reason, error(errFinished))))
+			out.departure.Store(new(cmp.Or(reason, error(finishedWith(v.Track().EndReason())))))
 			v.Leave()
 			return
 		}

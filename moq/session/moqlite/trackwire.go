@@ -32,6 +32,8 @@ const (
 	answerRefusal = 0x2e
 	// answerRestarted is the last answer on both streams, in place of a reset with [moq.ErrRestarted].
 	answerRestarted = 0x2f
+	// answerEndReason precedes the publisher's text for the end of a track, after SUBSCRIBE_END on streamSubscribeAt.
+	answerEndReason = 0x30
 )
 
 // trackRequests has the request that each stream type extends.
@@ -103,13 +105,38 @@ func readRefusal(r *bufio.Reader) error {
 	return errors.Join(moq.ErrMalformed, err)
 }
 
-// errFinished ends a subscription to the publishers at one relay, who have finished a track that others continue.
-var errFinished = peering.NewRefusal(moqt.PublishDone{Status: moqt.DoneTrackEnded}, moq.ErrCancelled)
+// appendEndReason appends answerEndReason, and then with its length as much of the text as PUBLISH_DONE can have.
+func appendEndReason(b []byte, reason string) []byte {
+	reason = reason[:min(len(reason), moqt.MaxReason)]
+	return append(wire.AppendVarint(append(b, answerEndReason), uint64(len(reason))), reason...)
+}
 
-// finished reports whether err is errFinished of the peer.
-func finished(err error) bool {
+// readEndReason returns the text of an answerEndReason, or "" if something else is next.
+func readEndReason(r *bufio.Reader) (string, error) {
+	if next, err := r.Peek(1); err != nil || next[0] != answerEndReason {
+		return "", nil
+	}
+	_, _ = r.Discard(1) // it is in the buffer
+	body, err := wire.ReadMessage(r, wire.QUIC, moqt.MaxReason, nil)
+	if err != nil {
+		return "", fmt.Errorf("read the reason for the end: %w", err)
+	}
+	return string(body), nil
+}
+
+// finishedWith ends a subscription to the publishers at one relay, who have finished a track that others continue.
+func finishedWith(reason string) *peering.Refusal {
+	return peering.NewRefusal(moqt.PublishDone{Status: moqt.DoneTrackEnded, Reason: reason}, moq.ErrCancelled)
+}
+
+// finished reports whether err is a finishedWith of the peer, and returns its text.
+func finished(err error) (reason string, ok bool) {
 	r, ok := errors.AsType[*peering.Refusal](err)
-	return ok && r.Message == errFinished.Message
+	if !ok {
+		return "", false
+	}
+	done, ok := r.Message.(moqt.PublishDone)
+	return done.Reason, ok && done.Status == moqt.DoneTrackEnded
 }
 
 // escapedName precedes the base64 of a track name that is not UTF-8, which moq-lite cannot carry. Relays that do not know

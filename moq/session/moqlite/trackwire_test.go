@@ -16,7 +16,7 @@ import (
 func FuzzRefusal(f *testing.F) {
 	busy := moqt.RequestError{Code: moqt.ExcessiveLoad, Retry: moqt.Some(time.Second), Reason: "busy"}
 	f.Add(appendRefusal(nil, peering.NewRefusal(busy, moq.ErrNotFound)))
-	f.Add(appendRefusal(nil, errFinished))
+	f.Add(appendRefusal(nil, finishedWith("bye")))
 	read := func(b []byte) (*peering.Refusal, bool) {
 		return errors.AsType[*peering.Refusal](readRefusal(bufio.NewReader(bytes.NewReader(b))))
 	}
@@ -30,6 +30,20 @@ func FuzzRefusal(f *testing.F) {
 		}
 		if again, ok := read(appendRefusal(nil, first)); !ok || again.Error() != first.Error() {
 			t.Errorf("%v is passed on as %v", first, again)
+		}
+	})
+}
+
+func FuzzEndReason(f *testing.F) {
+	f.Add(appendEndReason(nil, "bye"))
+	read := func(b []byte) (string, error) { return readEndReason(bufio.NewReader(bytes.NewReader(b))) }
+	f.Fuzz(func(t *testing.T, b []byte) {
+		first, err := read(b)
+		if err != nil {
+			return
+		}
+		if again, err := read(appendEndReason(nil, first)); err != nil || again != first {
+			t.Errorf("%q is passed on as %q: %v", first, again, err)
 		}
 	})
 }

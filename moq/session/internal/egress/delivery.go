@@ -48,6 +48,7 @@ type Standing struct {
 	Reached bool   // the last group that the peer wants has been started, or a later one
 	Open    bool   // group streams are still open
 	Streams uint64 // opened so far
+	Reason  string // the publisher's text for the end of the track, if Drained
 }
 
 // Delivery is a subscription of the peer. Once it has been marked, the sender's goroutine owns all
@@ -238,6 +239,9 @@ func (v *Delivery) conclude() (over bool) {
 		End: end, Known: known, Streams: v.streams,
 		Drained: complete && len(v.waiting) == 0, Open: len(v.open) > 0 || reporting,
 		Reached: v.started && v.opts.End.Set && v.newest >= v.opts.End.V && len(v.waiting) == 0 && !v.sub.Awaits(),
+	}
+	if at.Drained {
+		at.Reason = v.Track().EndReason()
 	}
 	over, retry := v.peer.Settle(at)
 	v.sender.retry = v.sender.retry || retry
