@@ -136,7 +136,7 @@ func TestRestartReplacesAllFormerPublishers(t *testing.T) {
 	}
 }
 
-// The rest of the range would be another publisher's, or missing. Of several stalled fetches, all but one are suspended.
+// The rest of the range would be another publisher's. Of several stalled fetches, all but one are suspended.
 func TestRestartResetsRunningFetches(t *testing.T) {
 	var objects []item
 	for n := range uint64(120) {
