@@ -126,15 +126,24 @@ func (r *Reader) Close() {
 	r.supply.close()
 }
 
+// Answered waits until the publisher has described the track. [Reader.Next] does so too.
+func (r *Reader) Answered(ctx context.Context) error {
+	if r.timescale != 0 {
+		return nil
+	}
+	info, err := r.track.Info(ctx)
+	if err != nil {
+		return broken(err)
+	}
+	r.timescale = info.Timescale
+	return nil
+}
+
 // Next waits for the next item. It returns [io.EOF], unwrapped, only if the publisher has ended the track and each
 // group was delivered or reported. After an error of ctx it can be called again.
 func (r *Reader) Next(ctx context.Context) (Item, error) {
-	if r.timescale == 0 {
-		info, err := r.track.Info(ctx)
-		if err != nil {
-			return Item{}, broken(err)
-		}
-		r.timescale = info.Timescale
+	if err := r.Answered(ctx); err != nil {
+		return Item{}, err
 	}
 	for {
 		item, ok, next, err := r.poll(time.Now())

@@ -18,7 +18,8 @@ import (
 type Options struct {
 	// TLS says which relays to trust; nil = those whose certificate the system trusts.
 	TLS *tls.Config
-	// Log receives a warning for each failed attempt and lost session; nil discards them.
+	// Log receives a warning for each failed attempt and lost session, and without OnGap for each [GapBrokenOff]; nil
+	// discards them.
 	Log *slog.Logger
 	// MaxAge is how far behind the newest group, in media time, a subscriber still wants one, and a publisher keeps those
 	// of [Publisher.Track]; 0 = 5 s. The lower of the two counts, so set both to the longest outage that must lose nothing.
@@ -27,6 +28,9 @@ type Options struct {
 	// Backlog makes a subscriber begin with the oldest group that is younger than MaxAge, also at a new publisher, and fetch
 	// those that its relay lacks. That can delay the first frame by a few seconds.
 	Backlog bool
+	// OnGap tells a subscriber of each [Frame.Gap] before its frame, and of [GapBrokenOff], which has no frame. It never
+	// runs at the same time as the body of that track's loop, nor after the loop, but may run in another goroutine.
+	OnGap func(broadcast, track string, gap Gap)
 	// Prepare is called before a publisher's broadcast is announced, to create tracks that viewers expect at once.
 	Prepare func(*moq.Broadcast) error
 	// Unordered yields each frame as soon as it arrives, so frames of different groups can be interleaved.

@@ -32,12 +32,10 @@ func ExamplePublish() {
 
 // A viewer that prints a track until it ends.
 func ExampleSubscribe() {
-	for frame, err := range client.Subscribe(context.Background(), "http://localhost:4443/room", "alice", "chat", nil) {
+	opts := &client.Options{OnGap: func(_, _ string, gap client.Gap) { log.Printf("messages may be missing: %+v", gap) }}
+	for frame, err := range client.Subscribe(context.Background(), "http://localhost:4443/room", "alice", "chat", opts) {
 		if err != nil {
 			log.Fatal(err)
-		}
-		if frame.Gap != nil {
-			log.Printf("messages are missing: %+v", *frame.Gap)
 		}
 		fmt.Printf("alice says %s\n", frame.Payload)
 	}

@@ -43,6 +43,7 @@ type Follower struct {
 type followed struct {
 	place
 	continuity continuity
+	outage     outage
 	wentBack   bool // since the last frame, a subscription was ended with errSkipped
 }
 
@@ -138,6 +139,9 @@ func (f *Follower) read(ctx context.Context, track string, opts moq.SubscribeOpt
 	}
 	p.continuity.reported = nil // this subscription may yet bring it
 	how := ReadOptions{Unordered: f.Unordered, Fetch: f.Fetch, OnGap: func(g Gap) { p.continuity.report(g, f.Unordered) }}
+	if !p.continuity.begun { // otherwise the last group comes again, which is better proof
+		how.onAnswer = p.outage.resume
+	}
 	how.onEnd = func(group uint64) {
 		if !p.lost {
 			p.continuity.ended(group)
@@ -166,6 +170,7 @@ func (f *Follower) read(ctx context.Context, track string, opts moq.SubscribeOpt
 			p.lost, p.wentBack = false, true
 			return errSkipped
 		}
+		p.outage.resume()
 		if v != repeated {
 			renumbered := p.lost && (!p.same || frame.Group <= p.newest && frame.Index == 0)
 			frame.Gap, p.wentBack = p.continuity.pass(frame, renumbered, f.Unordered), false

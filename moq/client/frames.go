@@ -47,7 +47,8 @@ type ReadOptions struct {
 	// group that arrives after all is still yielded if no later one has been, or with Unordered.
 	OnGap func(Gap)
 
-	onEnd func(group uint64) // is called after the last frame of a complete group; can be nil
+	onAnswer func()             // is called when the publisher has described a live track; can be nil
+	onEnd    func(group uint64) // is called after the last frame of a complete group; can be nil
 }
 
 // Frames is [Frames] with options.
@@ -105,6 +106,12 @@ func read(ctx context.Context, b *moq.Broadcast, key moq.TrackKey, opts moq.Subs
 		return err
 	}
 	defer r.Close()
+	if err := r.Answered(ctx); err != nil {
+		return err
+	}
+	if how.onAnswer != nil {
+		how.onAnswer()
+	}
 	for {
 		switch item, err := r.Next(ctx); {
 		case errors.Is(err, io.EOF):

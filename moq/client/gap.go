@@ -24,11 +24,15 @@ const (
 	// GapUnused numbers are no loss, as far as the reader can tell: the publisher does not count up by one. The reader
 	// concludes that after three gaps in a row, and then no longer waits.
 	GapUnused GapReason = "unused"
-	// GapBeforeStart groups precede the first that a reader gets. Only [Frame.Gap] has this reason.
+	// GapBeforeStart groups precede the first that a reader gets. [ReadOptions] do not report them.
 	GapBeforeStart GapReason = "before-start"
 	// GapNewPublisher means that another publisher has taken over, with numbers of its own, so nobody can tell what is
-	// missing. First and Last are the group with which the track continues. Only [Frame.Gap] has this reason.
+	// missing. First and Last are the group with which the track continues. [ReadOptions] do not report it.
 	GapNewPublisher GapReason = "new-publisher"
+	// GapBrokenOff means that the relay or the publisher is gone, and the track was not resumed within the maximum age.
+	// Whatever followed the last frame may be missing; First and Last are the group that was due. No frame carries this
+	// reason: it goes to OnGap in [Options], once for each break.
+	GapBrokenOff GapReason = "broken-off"
 )
 
 func gapOf(g ordered.Gap) Gap {

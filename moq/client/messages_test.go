@@ -108,6 +108,7 @@ type judge struct {
 	author int
 	next   int
 	ended  bool
+	warned bool // it was told since its last message that the track has broken off
 }
 
 func pick[T any](r *rand.Rand, choices ...T) T { return choices[r.IntN(len(choices))] }
@@ -149,7 +150,11 @@ func (m *messageRun) runRandomly() {
 		time.Sleep(pick(m.rand, 0, 10*time.Millisecond, 300*time.Millisecond, 2*time.Second, 5*time.Second))
 	}
 	repair()
-	m.finish()
+	if pick(m.rand, true, false) {
+		m.finish()
+	} else {
+		m.finishUnseen(authors)
+	}
 }
 
 // link makes the second relay, as it runs now, keep a session with the first.
@@ -243,6 +248,11 @@ func (m *messageRun) join(name string) {
 	j := &judge{name: name, age: pick(m.rand, lasting, lasting, fleeting), whole: pick(m.rand, true, false)}
 	j.slow = pick(m.rand, true, false)
 	opts := m.options(client.Options{MaxAge: j.age, Backlog: j.whole})
+	opts.OnGap = func(_, _ string, gap client.Gap) {
+		m.mu.Lock()
+		defer m.mu.Unlock()
+		j.warned = gap.Reason == client.GapBrokenOff
+	}
 	url := pick(m.rand, m.relays[:]...).url
 	opts.Relays = nil
 	if pick(m.rand, true, false) {
@@ -284,7 +294,7 @@ func (m *messageRun) check(j *judge, f client.Frame) error {
 	if begins {
 		due = 0
 	}
-	j.author, j.next = id, n+1
+	j.author, j.next, j.warned = id, n+1, false
 	var gap client.Gap
 	if f.Gap != nil {
 		gap = *f.Gap
@@ -318,12 +328,35 @@ func (m *messageRun) authorOf(name string, id int) (found *author) {
 	return found
 }
 
-// finish demands that all readers catch up while nothing more is written, and end when their publishers close.
-func (m *messageRun) finish() {
+// catchUp demands that all readers get the last message while nothing more is written.
+func (m *messageRun) catchUp() {
 	m.await("caught up", func(j *judge) bool {
 		a := m.authorOf(j.name, 0)
 		return len(a.written) == 0 || j.author == a.id && j.next == len(a.written)
 	})
+}
+
+// finishUnseen lets the publishers write and leave while no relay runs, and demands that readers are told whose
+// maximum age passes.
+func (m *messageRun) finishUnseen(authors []*author) {
+	for _, a := range authors {
+		m.write(a, 1, 0)
+	}
+	m.catchUp()
+	m.unlink()
+	for _, r := range m.relays {
+		r.stop()
+	}
+	for _, a := range authors {
+		m.write(a, 10, 0)
+		a.vanish()
+	}
+	m.await("been told", func(j *judge) bool { return j.warned == (j.age == fleeting) && !j.ended })
+}
+
+// finish demands that all readers catch up, and end when their publishers close.
+func (m *messageRun) finish() {
+	m.catchUp()
 	time.Sleep(20 * time.Second) // Close could not deliver to a relay that is still being dialled
 	for _, a := range m.authors {
 		if a != m.authorOf(a.name, 0) {

@@ -18,6 +18,7 @@ var ErrIncomplete = errors.New("the end of the track is missing")
 // broadcast, connects again when the session is lost, and continues after the last frame. [Frame.Gap] says what it had
 // to skip. It begins with the newest group, or with earlier ones if the relay sends them; see Backlog in [Options]. If
 // a standby replaces the publisher, it continues at the standby's newest group, with its numbers and timestamps.
+// If the track breaks off and is not resumed within MaxAge, it tells OnGap in [Options], and keeps waiting.
 //
 // The loop ends when the track is complete, and after an error: that of ctx, [ErrIncomplete], or one that a retry would
 // not fix. Each call has a session of its own; a [Subscriber] shares one.
@@ -90,15 +91,23 @@ func (s *Subscriber) follow(ctx context.Context, name, track string, yield func(
 	}
 	f := &Follower{Origin: s.connection.origin, Name: name, backlog: s.opts.Backlog}
 	f.Unordered, f.Fetch = s.opts.Unordered, !s.opts.Unordered || s.opts.Backlog
+	p := f.track(track)
+	defer p.outage.forget()
+	deliver := func(frame Frame) bool {
+		if frame.Gap != nil {
+			s.report(name, track, *frame.Gap)
+		}
+		return yield(frame)
+	}
 	for {
 		if _, _, _, err := f.Find(ctx); err != nil {
 			return err
 		}
-		switch err := f.read(ctx, track, options, yield); {
+		switch err := f.read(ctx, track, options, deliver); {
 		case errors.Is(err, errEnough):
 			return nil
 		case err == nil && !f.Succeeded(ctx):
-			if gap := f.track(track).continuity.rest(); gap != nil {
+			if gap := p.continuity.rest(); gap != nil {
 				return fmt.Errorf("track %q of %q, groups %d to %d: %w", track, name, gap.First, gap.Last, ErrIncomplete)
 			}
 			return nil
@@ -106,10 +115,27 @@ func (s *Subscriber) follow(ctx context.Context, name, track string, yield func(
 			return context.Cause(ctx)
 		case err != nil && !Temporary(err):
 			return fmt.Errorf("track %q of %q: %w", track, name, err)
+		case err == nil: // the track is complete, and another publisher follows
+			p.outage.forget()
+		default:
+			group, frame := p.continuity.due()
+			gap := Gap{First: group, Last: group, Frame: frame, Reason: GapBrokenOff}
+			p.outage.begin(options.MaxAge, func() { s.report(name, track, gap) })
 		}
 		if err := f.Pause(ctx); err != nil {
 			return err
 		}
+	}
+}
+
+// report tells the caller of a gap. Without OnGap it logs the one that no frame carries.
+func (s *Subscriber) report(name, track string, gap Gap) {
+	switch {
+	case s.opts.OnGap != nil:
+		s.opts.OnGap(name, track, gap)
+	case gap.Reason == GapBrokenOff && s.opts.Log != nil:
+		s.opts.Log.Warn("track has broken off; its last frames may be missing",
+			"broadcast", name, "track", track, "group", gap.First)
 	}
 }
 

@@ -136,4 +136,22 @@ await until("the last messages have not arrived", () => readers.every((reader) =
 await Promise.all([...authors.values()].map(({ publisher }) => publisher.close()));
 await until("tracks have not ended", () => readers.every((reader) => reader.ended));
 log(`\n${readers.join("\n")}`);
+
+// Dave writes and leaves while his reader's relay is down. The reader is told, and its loop waits on.
+const dave = await publish(a, "dave"), chat = dave.track("chat");
+chat.write("seen");
+let seen = 0, warned = false;
+const cutOff = subscribe(b, "dave", "chat", { maxAge: AGES.fleeting, onGap: (gap) => { warned = gap.brokenOff; } });
+const reading = (async () => {
+	for await (const { group } of cutOff) [seen, warned] = [group + 1, false];
+})();
+await until("Dave's message has not arrived", () => seen === 1);
+await command("kill b");
+chat.write("unseen");
+await dave.close();
+await command("start b");
+await until("Dave's reader was not told", () => warned);
+assert.ok(!cutOff.signal.aborted, "Dave's reader has ended");
+cutOff.close();
+await reading;
 process.stdin.destroy(); // nothing else may keep Node running

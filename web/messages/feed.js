@@ -43,8 +43,10 @@ export class Feed {
   }
 
   /** Reads the track from a group on. It resolves when the track is complete or the signal aborts, and throws if the
-   * track is refused or breaks. Fetches go on until the signal aborts. @param {number} start */
-  async run(start) {
+   * track is refused or breaks. Fetches go on until the signal aborts.
+   * @param {number} start
+   * @param {() => void} progress is called when the track is described, and for each group */
+  async run(start, progress) {
     const { broadcast, track: name, maxAge, priority, bell } = this.#target;
     const track = await this.#session.subscribe(broadcast, name, { maxAge, priority, start });
     if (this.#signal.aborted) return track.close();
@@ -55,8 +57,10 @@ export class Feed {
     });
     this.#timescale = track.timescale;
     this.#repair();
+    progress();
     for await (const group of track) {
       this.heard = true;
+      progress();
       this.#copy(group);
     }
     if (this.#signal.aborted) return;

@@ -20,10 +20,12 @@ const NOT_FOUND = 0x33;
 
 /** @typedef {import("../moq.js").Session} Session */
 
-/** @typedef {object} Gap What is missing before a message.
+/** @typedef {object} Gap What is missing before a message, or after the last.
  * @property {number} groups how many groups are missing or incomplete
  * @property {boolean} newPublisher another publisher has taken over, so the last messages of the one before may be
- *   missing too */
+ *   missing too
+ * @property {boolean} [brokenOff] the relay or the publisher is gone, and the track was not resumed within maxAge, so
+ *   messages after the last one may be missing. No message has such a gap: it goes to onGap, once for each break */
 
 /** @typedef {import("./order.js").Frame & { gap: Gap | null }} Message */
 
@@ -32,7 +34,9 @@ const NOT_FOUND = 0x33;
  * @property {number} [wait] how long messages wait for an earlier one that is missing, in milliseconds; default maxAge
  * @property {number} [start] the first group that is wanted; default 0
  * @property {number} [priority] 0 to 255, higher is more urgent; default 128
- * @property {number} [maxBytes] how much may wait for the page before the oldest is dropped; default 16 MiB */
+ * @property {number} [maxBytes] how much may wait for the page before the oldest is dropped; default 16 MiB
+ * @property {(gap: Gap) => void} [onGap] is called by the loop with the gap of a message before that message, and when
+ *   the track has broken off. If it throws, the loop does */
 
 /** Read it once with `for await`: each message comes once and in order, and its `gap` says what is missing before it.
  * The loop ends when the track is complete. To leave the loop is to unsubscribe. */
@@ -45,6 +49,8 @@ export class MessageReader {
   #announced = false; // some session has announced the broadcast
   #found = false; // some subscription has brought a group
   #gap = /** @type {Gap} */ ({ groups: 0, newPublisher: false });
+  #onGap;
+  #resumeBy = Infinity; // when onGap is told that the track has broken off, by performance.now()
   #failure = /** @type {unknown} */ (null);
   #bell = new Bell();
   #attached = new AbortController(); // ends the work on the current session
@@ -56,6 +62,7 @@ export class MessageReader {
   constructor(broadcast, track, options = {}) {
     const { maxAge = 30_000, wait = maxAge, start = 0, priority = 128, maxBytes = 16 << 20 } = options;
     this.#target = { broadcast, track, maxAge, priority, bell: this.#bell };
+    this.#onGap = options.onGap;
     this.#limits = { maxAge, wait, maxBytes };
     this.#orders = [new Order(this.#limits, { group: Math.max(start, 0), index: 0 })];
   }
@@ -101,9 +108,14 @@ export class MessageReader {
         this.#gap.groups += order.skipped;
         order.skipped = 0;
         if (frame) {
-          yield { ...frame, gap: this.#takeGap() };
+          const gap = this.#takeGap();
+          if (gap) this.#onGap?.(gap);
+          yield { ...frame, gap };
+        } else if (!order.done && performance.now() >= this.#resumeBy) {
+          this.#resumeBy = Infinity;
+          this.#onGap?.({ groups: 0, newPublisher: false, brokenOff: true });
         } else if (!order.done) {
-          await this.#wait(order.deadline);
+          await this.#wait(Math.min(order.deadline, this.#resumeBy));
           order.waited(performance.now());
         } else if (this.#orders.length > 1) {
           this.#orders.shift();
@@ -182,10 +194,17 @@ export class MessageReader {
       if (unproven && !feed.heard && !signal.aborted) this.#changePublisher("");
     }, RESUME_TIMEOUT);
     const aborted = new Promise((resolve) => { signal.addEventListener("abort", resolve); });
+    let flowing = false;
+    const progress = () => {
+      // Once the track has had a group, only a group shows that it is back: the last one comes again.
+      if (signal.aborted || (this.#found && !feed.heard)) return;
+      flowing = true;
+      this.#resumeBy = Infinity;
+    };
     try {
       // A relay may take a start beyond the newest group for that of another publisher.
       const start = order.newest < 0 ? order.needed : Math.min(order.needed, order.newest);
-      await Promise.race([feed.run(start), aborted]);
+      await Promise.race([feed.run(start, progress), aborted]);
       await aborted;
     } catch (err) {
       const { message, cause } = /** @type {Error & { cause?: { streamErrorCode?: number } }} */ (err);
@@ -193,6 +212,10 @@ export class MessageReader {
       if (absent) this.fail(Object.assign(new Error(message, { cause }), { name: "NotFoundError" }));
     }
     clearTimeout(timer);
+    if (flowing && !order.complete) {
+      this.#resumeBy = performance.now() + this.#limits.maxAge;
+      this.#bell.ring();
+    }
     this.#found ||= feed.heard;
     return feed.heard;
   }
