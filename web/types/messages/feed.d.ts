@@ -12,8 +12,10 @@ export class Feed {
     /** Whether the subscription has brought a group. */
     heard: boolean;
     /** Reads the track from a group on. It resolves when the track is complete or the signal aborts, and throws if the
-     * track is refused or breaks. Fetches go on until the signal aborts. @param {number} start */
-    run(start: number): Promise<void>;
+     * track is refused or breaks. Fetches go on until the signal aborts.
+     * @param {number} start
+     * @param {() => void} progress is called when the track is described, and for each group */
+    run(start: number, progress: () => void): Promise<void>;
     #private;
 }
 export type Group = import("../moq.js").Group;
