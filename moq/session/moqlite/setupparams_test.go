@@ -12,12 +12,13 @@ import (
 func FuzzSetupExtensions(f *testing.F) {
 	const v = lite.V05
 	bodyWith := func(x setupExtensions) []byte {
-		framed := wire.NewReader(v.Encoding(), x.addTo(lite.Setup{Hop: 7}.Append(nil, v), v))
+		framed := wire.NewReader(v.Encoding(), x.addTo(lite.Setup{Hop: 7, Objects: true}.Append(nil, v), v))
 		return framed.Bytes(lite.MaxSetup)
 	}
 	f.Add(bodyWith(setupExtensions{}))
 	f.Add(bodyWith(setupExtensions{renews: true, requiredPath: new("room/alice")}))
 	f.Add(bodyWith(setupExtensions{requiredPath: new("")}))
+	f.Add(bodyWith(setupExtensions{tracks: true, ranges: true}))
 	f.Fuzz(func(t *testing.T, body []byte) {
 		if _, err := lite.DecodeSetup(body, v); err != nil {
 			return
