@@ -129,8 +129,11 @@ func (p *pass) run(ctx context.Context, t *Track) bool {
 			frames.SetFetches(ahead)
 			p.advance(false)
 			whole, err = true, context.Cause(ctx)
-		case p.sparse && !p.skipped && item.Gap.First == item.Gap.Last && errors.Is(item.Gap.Err, moq.ErrNotFound):
+		case p.sparse && !p.skipped && errors.Is(item.Gap.Err, moq.ErrNotFound):
 			p.advance(true)
+			if item.Gap.Last > item.Gap.First { // the reader reports a hole as one gap or several, as its fetches fail
+				err = item.Gap.Err
+			}
 		default:
 			err = cmp.Or(item.Gap.Err, moq.ErrTimeout)
 		}
