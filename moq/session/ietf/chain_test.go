@@ -39,6 +39,7 @@ var (
 
 // pass lets simulated time pass.
 func pass(d time.Duration) {
+	passes.Add(1)
 	time.Sleep(d)
 	synctest.Wait()
 }

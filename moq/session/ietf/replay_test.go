@@ -48,6 +48,10 @@ type puppet struct {
 	unis    []*heard
 }
 
+// passes orders what a test has read of a puppet before the streams that a relay's timer opens later: pass adds to it,
+// and the puppet loads it before it notes a stream. synctest.Wait orders only the other direction.
+var passes atomic.Int64
+
 // heard is what the server sends on one stream.
 type heard struct {
 	said transcript
@@ -108,6 +112,7 @@ func newPuppet(t *testing.T, conn core.Conn) *puppet {
 			if err != nil {
 				return
 			}
+			passes.Load()
 			p.unis = append(p.unis, listen(s))
 		}
 	}()
@@ -117,6 +122,7 @@ func newPuppet(t *testing.T, conn core.Conn) *puppet {
 			if err != nil {
 				return
 			}
+			passes.Load()
 			p.streams[fmt.Sprintf("S bidi#%d <", n)] = s
 			p.heard[fmt.Sprintf("S bidi#%d >", n)] = listen(s)
 		}
