@@ -146,7 +146,8 @@ func TestQueuesOfASessionAreBounded(t *testing.T) {
 		for range want {
 			viewers = append(viewers, stall(t, b, 0))
 		}
-		if n := a.window.queued.Load(); n < 64<<20 || n > 64<<20+2*pieceBytes {
+		// The last viewer takes its first piece out of the queue before or after the bound is reached.
+		if n := a.window.queued.Load(); n < 64<<20-2*pieceBytes || n > 64<<20+2*pieceBytes {
 			t.Errorf("%d bytes are queued, want 64 MiB", n)
 		}
 		for i, v := range viewers {
