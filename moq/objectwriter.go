@@ -310,6 +310,7 @@ func (w *GroupWriter) leaveSubgroupLocked(err error, lost bool) {
 	case t.feeds.besides(w.feed) && (!in.sub.aborted.live() || in.sub.aborted == w.feed):
 		in.sub.aborted, s.active = w.feed, s.clock.Now()
 	case in.sub.EndsGroup && !t.layered && len(s.subgroups) == 1: // like a group of frames, it can be requested again
+		t.reported = t.largestObjectLocked() // its objects still exist
 		t.removeLocked(g, err)
 		t.notifyLocked()
 	default:

@@ -85,6 +85,25 @@ func TestRangeOfALiveTrackIsCached(t *testing.T) {
 	})
 }
 
+// The relays drop a group whose only stream is reset, but its objects still exist.
+func TestRangeInANewestGroupThatWasReset(t *testing.T) {
+	throughRelays(t, func(_ *testing.T, c *chain) {
+		objects := []item{{group: 0, payload: "a"}, {group: 1, payload: "b"}, {group: 1, id: 1, payload: "c"}}
+		p, _, _ := c.live(moqt.Draft22, objects[:1])
+		c.histories[0].objects = objects
+		for _, o := range objects[1:] {
+			o.endsGroup = true
+			p.send(o)
+		}
+		pass(time.Second)
+		p.streamOf(objects[1]).stream.Reset(core.StreamCancelled)
+		pass(time.Second)
+		for from := range uint64(2) {
+			c.fetchRange(c.last(), moqt.Draft22, between(from, 2), moqt.Params{}).expectFetched(0, objects[from:])
+		}
+	})
+}
+
 func TestGroupTooLargeForTheCacheIsFetched(t *testing.T) {
 	throughRelays(t, func(_ *testing.T, c *chain) {
 		var objects []item
