@@ -220,6 +220,7 @@ func (b *Broadcast) detach() (rerouted bool) {
 	for key, t := range b.tracks {
 		t.mu.Lock()
 		t.feeds.end(feedSecond)
+		t.feeds.markAdrift(nil)
 		if b.trial.runs() && !t.feeds.shared {
 			t.feeds.keepOnly(t.feeds.find(b.proven))
 		}

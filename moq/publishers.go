@@ -138,10 +138,11 @@ func (t *Track) gatherLocked(some []publisher, before map[publisherID]publisher)
 		if present || tried && since <= gone.since || !t.wantsLocked(p.relay) {
 			continue
 		}
+		moved := !p.local && (rerouted || s.hadFeedFrom(p.relay))
 		delete(s.departed, id)
 		w := s.open(p.source, feedParallel)
 		f := w.feed
-		f.relay, f.local, f.offered = p.relay, p.local, since
+		f.relay, f.local, f.offered, f.moved = p.relay, p.local, since, moved
 		earlier, known := before[p.id()].offers(t.key)
 		newcomer := before != nil && !rerouted && (!known || earlier < since)
 		if newcomer && (len(t.groups) > 0 || t.wanted.Start.Kind != StartAt) {
@@ -151,6 +152,7 @@ func (t *Track) gatherLocked(some []publisher, before map[publisherID]publisher)
 	}
 	s.elect()
 	s.prune()
+	s.markAdrift(list)
 	if len(s.departed) > 2*len(list) { // the recent ones are kept as reasons for other relays
 		maps.DeleteFunc(s.departed, func(id feeder, _ departure) bool { return !t.b.hasFeederLocked(id, t.key) })
 	}

@@ -378,6 +378,13 @@ func TestSharedNamespaceInRandomMeshes(t *testing.T) {
 	}
 }
 
+// In these meshes relays follow each other's outdated routes to a publisher that has left.
+func TestLoopOfRelaysEnds(t *testing.T) {
+	for _, seed := range []uint64{71, 96, 168} {
+		t.Run(fmt.Sprint(seed), func(t *testing.T) { synctest.Test(t, func(t *testing.T) { tryMesh(t, seed) }) })
+	}
+}
+
 func tryMesh(t *testing.T, seed uint64) {
 	random := rand.New(rand.NewPCG(seed, 4))
 	r := newRow(t)

@@ -55,6 +55,7 @@ func (s *Session) serveSubscribe(ctx context.Context, q *request) {
 		serving, stop := context.WithCancel(ctx)
 		defer stop()
 		s.peer.Work.Go(func() { endOnDeparture(serving, v, out, q.relay) })
+		s.peer.Work.Go(func() { endOnLoop(serving, v, out, q.relay) })
 	}
 	<-v.Done()
 	// Peers close their half when the last group has arrived. Until then the session should stay
@@ -87,6 +88,14 @@ func endOnDeparture(ctx context.Context, v *egress.Delivery, out *served, relay 
 			v.Leave()
 			return
 		}
+	}
+}
+
+// endOnLoop ends a subscription to the publishers at a relay when it only keeps a loop of relays alive.
+func endOnLoop(ctx context.Context, v *egress.Delivery, out *served, relay uint64) {
+	if v.Track().AwaitLoop(ctx, relay) {
+		out.departure.Store(new(moq.ErrUnroutable))
+		v.Leave()
 	}
 }
 
