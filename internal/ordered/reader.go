@@ -53,6 +53,9 @@ type Options struct {
 	// FetchPriority is that of fetches, and FetchTimeout how long each may take; 0 = no limit.
 	FetchPriority uint8
 	FetchTimeout  time.Duration
+	// FetchExpired lets an ordered reader fetch a group that was reset as too old, which it may only have been for a
+	// relay's cache or its other readers.
+	FetchExpired bool
 	// Admit is called before each fetch, from another goroutine, and can wait or refuse; nil = all are admitted.
 	Admit func(context.Context) (release func(), err error)
 }
@@ -240,7 +243,7 @@ func (r *Reader) read(now time.Time) (Item, bool) {
 			gone := errors.Is(err, moq.ErrExpired) || errors.Is(err, moq.ErrEvicted)
 			r.queue.Break(now, s, err, gone && !fetched || fetched && errors.Is(err, moq.ErrNotFound))
 			// Groups expire on a congested line, where a fetch would make those that wait expire as well.
-			if !fetched && !r.opts.Unordered && errors.Is(err, moq.ErrExpired) {
+			if !fetched && !r.opts.Unordered && !r.opts.FetchExpired && errors.Is(err, moq.ErrExpired) {
 				s.NeverFetch()
 			}
 		}

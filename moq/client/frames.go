@@ -37,7 +37,8 @@ type ReadOptions struct {
 	// when the subscription's MaxAge has passed. A group that was reset is awaited for at most a second.
 	Deadline time.Duration
 	// Fetch requests a group that was reset, or is a second late. Then a reader gets all that is younger than MaxAge,
-	// as long as the relay or the publisher has it.
+	// as long as the relay or the publisher has it. An ordered reader whose MaxAge is below [moq.CacheExpiry] does not
+	// request a group that was reset as too old, since that would add to the congestion.
 	Fetch bool
 	// MaxBytes is how much may wait behind a group before that is given up; 0 = 64 MiB.
 	MaxBytes int64
@@ -90,6 +91,7 @@ func (o ReadOptions) reader(wanted moq.SubscribeOptions) ordered.Options {
 	if o.Fetch {
 		opts.Fetches, opts.FetchAfter = fetchWindow, opts.Grace
 		opts.Retries, opts.RetryAfter = maxRefetches, refetchWait
+		opts.FetchExpired = wanted.MaxAge >= moq.CacheExpiry // such a reader would rather be late than lose a group
 	}
 	return opts
 }

@@ -5,6 +5,7 @@ import (
 	"fmt"
 	"iter"
 	"math/rand/v2"
+	"net"
 	"strconv"
 	"strings"
 	"sync"
@@ -56,6 +57,32 @@ func TestMessagesOutlastAnOutage(t *testing.T) {
 			})
 		})
 	}
+}
+
+// A publisher resets a message that is too old for the relay's readers, just as one joins who still wants it.
+func TestMessageThatExpiresForAnotherReader(t *testing.T) {
+	inSite(t, protocol.Finished, func(_ *testing.T, s *site) {
+		m, url := &messageRun{site: s}, s.relays[0].url
+		read := func(age time.Duration) {
+			opts := s.options(client.Options{MaxAge: age, Backlog: true})
+			m.judge(&judge{name: "alice", age: age, whole: true}, client.Subscribe(s.ctx, url, "alice", "0", opts))
+		}
+		opts := s.options(client.Options{MaxAge: lasting})
+		far := s.net.Host("10.0.2.1:1", simlink.Line{Delay: 300 * time.Millisecond})
+		dial := opts.DialConfig()
+		dial.Listen = func(string) (net.PacketConn, error) { return far, nil }
+		opts.Relays = nil
+		a := m.publish(url, "alice", 1, 1, opts.Over(dial))
+		read(fleeting)
+		time.Sleep(10 * time.Second)
+		m.write(a, 1, 2<<20) // takes many round trips
+		m.write(a, 1, 0)
+		time.Sleep(fleeting)
+		read(lasting)
+		time.Sleep(200 * time.Millisecond) // the publisher has not heard of that reader yet
+		m.write(a, 1, 0)
+		m.finish()
+	})
 }
 
 // TestRandomMessages runs random schedules of bursts, slow handlers, late joins, takeovers, and relays that restart,
