@@ -106,6 +106,13 @@ func (s *Subscription) Stale(r *GroupReader) bool {
 	return r.g.err == nil && s.staleLocked(r.g)
 }
 
+// Outdated is like Stale, but also judges a group that has been reset or removed.
+func (s *Subscription) Outdated(r *GroupReader) bool {
+	s.lock()
+	defer s.unlock()
+	return s.staleLocked(r.g)
+}
+
 // finishGrace is how far behind the live edge a group is still completed once it has been started, whatever the
 // reader's MaxAge.
 const finishGrace = 500 * time.Millisecond

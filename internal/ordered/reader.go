@@ -54,7 +54,7 @@ type Options struct {
 	FetchPriority uint8
 	FetchTimeout  time.Duration
 	// FetchExpired lets an ordered reader fetch a group that was reset as too old, which it may only have been for a
-	// relay's cache or its other readers.
+	// relay's cache or its other readers. One that is too old for this reader, or for the track, is not fetched.
 	FetchExpired bool
 	// Admit is called before each fetch, from another goroutine, and can wait or refuse; nil = all are admitted.
 	Admit func(context.Context) (release func(), err error)
@@ -87,6 +87,8 @@ type supply interface {
 	// take tells the queue what has arrived. over: nothing more will. err: the track is broken.
 	take(now time.Time, r *Reader) (over bool, err error)
 	stale(*source) bool
+	// outdated reports whether a group that was reset is too old for this reader, or for the track.
+	outdated(*source) bool
 	close()
 }
 
@@ -243,7 +245,9 @@ func (r *Reader) read(now time.Time) (Item, bool) {
 			gone := errors.Is(err, moq.ErrExpired) || errors.Is(err, moq.ErrEvicted)
 			r.queue.Break(now, s, err, gone && !fetched || fetched && errors.Is(err, moq.ErrNotFound))
 			// Groups expire on a congested line, where a fetch would make those that wait expire as well.
-			if !fetched && !r.opts.Unordered && !r.opts.FetchExpired && errors.Is(err, moq.ErrExpired) {
+			// Nobody has those that are too old for the track, and asking for each would take a round trip.
+			expired := !fetched && !r.opts.Unordered && errors.Is(err, moq.ErrExpired)
+			if expired && (!r.opts.FetchExpired || r.supply.outdated(s.Source)) {
 				s.NeverFetch()
 			}
 		}

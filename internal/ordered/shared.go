@@ -181,6 +181,8 @@ func (b *byNumber) take(now time.Time, r *Reader) (over bool, err error) {
 
 func (*byNumber) stale(*source) bool { return false }
 
+func (*byNumber) outdated(*source) bool { return false }
+
 func (b *byNumber) close() {
 	b.shared.mu.Lock()
 	defer b.shared.mu.Unlock()

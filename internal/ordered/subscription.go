@@ -37,6 +37,8 @@ func (s *subscription) stale(src *source) bool {
 	return src.datagram == nil && s.sub.Stale(&src.cursor)
 }
 
+func (s *subscription) outdated(src *source) bool { return s.sub.Outdated(&src.cursor) }
+
 func (s *subscription) take(now time.Time, r *Reader) (over bool, err error) {
 	s.takeGroups(now, r)
 	s.noteSkipped(r)
