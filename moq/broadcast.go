@@ -221,7 +221,8 @@ func (b *Broadcast) detach() (rerouted bool) {
 		t.mu.Lock()
 		t.feeds.end(feedSecond)
 		t.feeds.markAdrift(nil)
-		if b.trial.runs() && !t.feeds.shared {
+		finishing := t.ended && !t.complete && !b.IsReplay() // the withdrawal has overtaken the rest of the track
+		if b.trial.runs() && !t.feeds.shared && !finishing {
 			t.feeds.keepOnly(t.feeds.find(b.proven))
 		}
 		if t.feeds.empty() && t.err == nil && !t.complete { // its source is already lost

@@ -262,6 +262,29 @@ func TestRouteOnTrial(t *testing.T) {
 	}
 }
 
+// TestRouteOnTrialBringsTheEnd: a quiet track cannot prove its route, and its publisher's withdrawal can overtake the
+// rest of it. Once its end has been announced, it is completed.
+func TestRouteOnTrialBringsTheEnd(t *testing.T) {
+	m := newMover(t)
+	s := m.subscribe()
+	m.feed(0).Lose(ErrClosed)
+	m.move()
+	if err := m.feed(1).SetEnd(2); err != nil {
+		t.Fatal(err)
+	}
+	m.b.detach()
+	if err := m.feed(1).WriteGroup(1, Frame{Payload: []byte("a")}); err != nil {
+		t.Fatal("the last group:", err)
+	}
+	m.feed(1).Finish()
+	if got, want := drain(s), "1:a."; got != want {
+		t.Errorf("read %q, want %q", got, want)
+	}
+	if _, _, complete, err := s.End(); !complete {
+		t.Errorf("the track is not complete: %v", err)
+	}
+}
+
 // TestRouteOnTrialGivesBack: a new route that has not delivered anything yet does not affect the
 // old one.
 func TestRouteOnTrialGivesBack(t *testing.T) {

@@ -12,7 +12,8 @@ const probation = 2 * time.Second
 // trial tells whether a broadcast's new source has yet to prove that it leads to the publisher.
 // When a publisher disappears, relays fall back to each other's routes, which are about to end as
 // well. Their subscriptions can then form a loop that keeps itself alive. So when no route is left,
-// subscriptions to a source on trial end.
+// subscriptions to a source on trial end. Those of a live track whose end has been announced go on, so that they can
+// complete; in a loop, orphanTimeout ends them.
 type trial struct {
 	until atomic.Pointer[time.Time] // from then on new groups can only come from the publisher; nil = no trial
 }
