@@ -1,6 +1,7 @@
 package client
 
 import (
+	"cmp"
 	"context"
 	"errors"
 	"fmt"
@@ -11,6 +12,7 @@ import (
 
 	"github.com/moqmesh/moqmesh/internal/backoff"
 	"github.com/moqmesh/moqmesh/moq"
+	"github.com/moqmesh/moqmesh/moq/internal/rewind"
 )
 
 // Follower reads the tracks of a name while sessions, routes and publishers change. With the same publisher each track
@@ -45,6 +47,7 @@ type followed struct {
 	continuity continuity
 	outage     outage
 	wentBack   bool // since the last frame, a subscription was ended with errSkipped
+	returns    int  // since the last frame, so many were ended by confirm
 }
 
 const (
@@ -53,12 +56,16 @@ const (
 	resumeWait = 3 * time.Second
 	// successorWait is how long the announcement of a standby may follow the end of a track.
 	successorWait = 250 * time.Millisecond
+	// maxReturns is how often in a row a reader returns to a place that can be fetched, but where subscriptions bring
+	// nothing. Then it concludes that the fetched group is left over from earlier numbers.
+	maxReturns = 5
 )
 
 var (
 	errReplaced   = fmt.Errorf("the broadcast was announced anew: %w", moq.ErrUnroutable)
 	errRenumbered = fmt.Errorf("the track has other group numbers: %w", moq.ErrCancelled)
 	errSkipped    = fmt.Errorf("the track continues beyond the reader's place: %w", moq.ErrCancelled)
+	errBehind     = fmt.Errorf("the relay is behind the reader's place: %w", moq.ErrCancelled)
 )
 
 // Find is [Find] for the name. replaced: the broadcast is known to have another publisher than the one before.
@@ -170,10 +177,19 @@ func (f *Follower) read(ctx context.Context, track string, opts moq.SubscribeOpt
 			p.lost, p.wentBack = false, true
 			return errSkipped
 		}
+		// Either the track is numbered anew, or the relay's newest group is an old one that it loads for another reader.
+		earlier := p.lost && p.same && v == fresh && frame.Group < p.newest
+		if earlier && (f.Fetch || f.Unordered) && p.returns < maxReturns {
+			if err := p.confirm(ctx, b, key, opts.Priority); err != nil {
+				p.returns++
+				return err
+			}
+		}
 		p.outage.resume()
 		if v != repeated {
 			renumbered := p.lost && (!p.same || frame.Group <= p.newest && frame.Index == 0)
 			frame.Gap, p.wentBack = p.continuity.pass(frame, renumbered, f.Unordered), false
+			p.returns = 0
 		}
 		p.pass(time.Now(), frame, v)
 		p.same = identified
@@ -197,6 +213,26 @@ func (f *Follower) read(ctx context.Context, track string, opts moq.SubscribeOpt
 		p.lose()
 	}
 	return err
+}
+
+// confirm fetches the newest group of a place that is in doubt. If that is unchanged, it ends the doubt and returns
+// errBehind. It returns nil if the group is different or cannot be had, and another error if the subscription is over.
+func (p *place) confirm(ctx context.Context, b *moq.Broadcast, key moq.TrackKey, priority uint8) error {
+	t, err := b.Hold(key)
+	if err != nil {
+		return err
+	}
+	defer t.Drop()
+	fetching, cancel := context.WithTimeout(ctx, fetchTimeout)
+	defer cancel()
+	if g, err := rewind.Open(fetching, t, p.newest, 0, priority); err == nil {
+		defer g.Close()
+		if first, ok, _ := g.ReadFrame(fetching); ok && p.judge(Frame{Frame: first, Group: p.newest}) == repeated {
+			p.lost = false
+			return errBehind
+		}
+	}
+	return cmp.Or(context.Cause(ctx), t.Err())
 }
 
 // hasGroupAfter reports whether a later group has arrived of a track that is being read.
