@@ -4,8 +4,6 @@ import (
 	"context"
 	"slices"
 	"time"
-
-	"github.com/moqmesh/moqmesh/internal/timing"
 )
 
 // A broadcast whose last route has gone is an orphan: its subscriptions continue as long as its source delivers. If it
@@ -74,7 +72,12 @@ func (t *Track) AwaitLoop(ctx context.Context, relay uint64) bool {
 	other := func(f *feed) bool { return f.relay != relay && f.answered && !f.adrift }
 	var before largestObject
 	var suspected time.Duration
-	for timing.Sleep(ctx, loopCheckEvery) == nil {
+	for {
+		select {
+		case <-ctx.Done():
+			return false
+		case <-time.After(loopCheckEvery):
+		}
 		t.mu.Lock()
 		feeds, largest := t.feeds.all(), t.largestObjectLocked()
 		useless := largest == before || slices.ContainsFunc(feeds, other)
@@ -90,7 +93,6 @@ func (t *Track) AwaitLoop(ctx context.Context, relay uint64) bool {
 			suspected += loopCheckEvery
 		}
 	}
-	return false
 }
 
 // hadFeedFrom reports whether a feed from the publishers at a relay has ended.
