@@ -1,7 +1,6 @@
 package moq
 
 import (
-	"context"
 	"slices"
 	"time"
 )
@@ -61,38 +60,35 @@ func (o *Origin) sampleOrphans(now time.Time, orphans []*Broadcast) {
 // In a shared namespace the same can happen to the feeds from the publishers at one relay. While the withdrawal of
 // those spreads, relays try each other's outdated routes, and can end up pulling the track from each other.
 
-// loopCheckEvery is how often AwaitLoop looks at the feeds.
-const loopCheckEvery = 2 * time.Second
+// LoopWatch finds such a loop. Only one goroutine can use it at a time.
+type LoopWatch struct {
+	Track *Track
+	Relay uint64 // where the publishers are
 
-// AwaitLoop waits until the feed from the publishers at a relay has to be taken for a loop: it has changed its route,
-// and for ten seconds there has been no route to them, while the track has had other publishers or no new object. It
-// returns false if ctx ends first.
-func (t *Track) AwaitLoop(ctx context.Context, relay uint64) bool {
-	adrift := func(f *feed) bool { return f.relay == relay && f.adrift }
-	other := func(f *feed) bool { return f.relay != relay && f.answered && !f.adrift }
-	var before largestObject
-	var suspected time.Duration
-	for {
-		select {
-		case <-ctx.Done():
-			return false
-		case <-time.After(loopCheckEvery):
-		}
-		t.mu.Lock()
-		feeds, largest := t.feeds.all(), t.largestObjectLocked()
-		useless := largest == before || slices.ContainsFunc(feeds, other)
-		suspect := useless && slices.ContainsFunc(feeds, adrift)
-		t.mu.Unlock()
-		before = largest
-		switch {
-		case !suspect:
-			suspected = 0
-		case suspected >= orphanTimeout:
-			return true
-		default:
-			suspected += loopCheckEvery
-		}
+	largest   largestObject // at the last call
+	suspected time.Time     // since when the feed has looked like a loop; zero = it does not
+}
+
+// Looping reports whether the feed from the publishers has to be taken for a loop: it has changed its route, and for ten
+// seconds there has been no route to them, while the track has had other publishers or no new object. Call it every few
+// seconds.
+func (w *LoopWatch) Looping(now time.Time) bool {
+	adrift := func(f *feed) bool { return f.relay == w.Relay && f.adrift }
+	other := func(f *feed) bool { return f.relay != w.Relay && f.answered && !f.adrift }
+	t := w.Track
+	t.mu.Lock()
+	defer t.mu.Unlock()
+	feeds, largest := t.feeds.all(), t.largestObjectLocked()
+	useless := largest == w.largest || slices.ContainsFunc(feeds, other)
+	w.largest = largest
+	if !useless || !slices.ContainsFunc(feeds, adrift) {
+		w.suspected = time.Time{}
+		return false
 	}
+	if w.suspected.IsZero() {
+		w.suspected = now
+	}
+	return now.Sub(w.suspected) >= orphanTimeout
 }
 
 // hadFeedFrom reports whether a feed from the publishers at a relay has ended.

@@ -91,11 +91,18 @@ func endOnDeparture(ctx context.Context, v *egress.Delivery, out *served, relay 
 	}
 }
 
+// loopCheckEvery is how often endOnLoop looks at the feeds of its track.
+const loopCheckEvery = 2 * time.Second
+
 // endOnLoop ends a subscription to the publishers at a relay when it only keeps a loop of relays alive.
 func endOnLoop(ctx context.Context, v *egress.Delivery, out *served, relay uint64) {
-	if v.Track().AwaitLoop(ctx, relay) {
-		out.departure.Store(new(moq.ErrUnroutable))
-		v.Leave()
+	watch := moq.LoopWatch{Track: v.Track(), Relay: relay}
+	for timing.Sleep(ctx, loopCheckEvery) == nil {
+		if watch.Looping(time.Now()) {
+			out.departure.Store(new(moq.ErrUnroutable))
+			v.Leave()
+			return
+		}
 	}
 }
 
