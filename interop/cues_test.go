@@ -4,6 +4,7 @@ package interop
 
 import (
 	"bytes"
+	"encoding/base64"
 	"fmt"
 	"io"
 	"math"
@@ -161,12 +162,16 @@ func TestCuesReachPlayers(t *testing.T) {
 			if player.query["page"] != "shakahls" {
 				recorded = append(recorded, points[:]...)
 			}
-			awaitHLS(t, p, "window.cues().length >= 2")
+			// A player that begins behind the live edge can also pass the break of the player before.
+			ours := fmt.Sprintf("window.cues().filter(c => [%q, %q].includes(c.section))",
+				base64.StdEncoding.EncodeToString(points[0].section),
+				base64.StdEncoding.EncodeToString(points[1].section))
+			awaitHLS(t, p, ours+".length >= 2")
 			var cues []struct {
 				Section                []byte
 				Time, ReachedAt, Frame float64
 			}
-			p.Evaluate(t, "window.cues()", &cues)
+			p.Evaluate(t, ours, &cues)
 			for i, want := range points {
 				got := cues[i]
 				t.Logf("the cue for frame %d is reported at frame %.2f, %.0f ms after its time", want.frame, got.Frame,
