@@ -100,6 +100,6 @@ func (s *Session) readSetup(r *bufio.Reader) (moqt.Setup, error) {
 	if !ok || s.v.HasControlStream() && setup.Server == s.peer.Config.Server {
 		return setup, peering.Violated("the session begins with %s and not with a setup", t.Name(s.v))
 	}
-	s.peerRanges = offersRanges(body, s.v)
+	s.peerRanges, s.peerTracks = hasOption(body, s.v, optionRanges), hasOption(body, s.v, optionTracks)
 	return setup, nil
 }

@@ -20,6 +20,7 @@ type Session struct {
 	// Set by the handshake:
 	peerSetup   moqt.Setup
 	peerRanges  bool // see optionRanges
+	peerTracks  bool // see optionTracks
 	d           moqt.Dialect
 	requests    requests
 	early       []*incoming  // streams that arrived before the peer's SETUP

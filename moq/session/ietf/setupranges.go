@@ -7,29 +7,32 @@ import (
 	"github.com/moqmesh/moqmesh/moq/wire/moqt"
 )
 
-// optionRanges is our setup option for Config.Ranges, from draft 17 on. The options of those drafts have the
+// Our setup options for Config.Ranges and Config.Tracks, from draft 17 on. The options of those drafts have the
 // encoding of properties.
-var optionRanges = moqt.Property{ID: 0x6d6d08, Number: 1}
+var (
+	optionRanges = moqt.Property{ID: 0x6d6d08, Number: 1}
+	optionTracks = moqt.Property{ID: 0x6d6d0a, Number: 1}
+)
 
 // lengthBytes is the size of a message's length.
 const lengthBytes = 2
 
-// withRanges adds optionRanges to a SETUP that we have encoded.
-func withRanges(setup []byte, v moqt.Version) []byte {
+// withOption adds an option to a SETUP that we have encoded.
+func withOption(setup []byte, v moqt.Version, option moqt.Property) []byte {
 	r := wire.NewReader(v.Encoding(), setup)
 	r.Varint() // the type
 	head := len(setup) - r.Len()
-	body := append(setupOptions(setup[head+lengthBytes:], v), optionRanges).Append(nil, v)
+	body := append(setupOptions(setup[head+lengthBytes:], v), option).Append(nil, v)
 	return slices.Concat(setup[:head], []byte{byte(len(body) >> 8), byte(len(body))}, body)
 }
 
-// offersRanges reports whether the body of a valid SETUP has optionRanges.
-func offersRanges(body []byte, v moqt.Version) bool {
+// hasOption reports whether the body of a valid SETUP has an option.
+func hasOption(body []byte, v moqt.Version, option moqt.Property) bool {
 	if v.HasControlStream() {
 		return false
 	}
-	n, _ := setupOptions(body, v).Number(optionRanges.ID)
-	return n == optionRanges.Number
+	n, _ := setupOptions(body, v).Number(option.ID)
+	return n == option.Number
 }
 
 func setupOptions(body []byte, v moqt.Version) (options moqt.Properties) {

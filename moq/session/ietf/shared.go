@@ -1,6 +1,7 @@
 package ietf
 
 import (
+	"context"
 	"sync/atomic"
 	"time"
 
@@ -8,6 +9,7 @@ import (
 	"github.com/moqmesh/moqmesh/moq"
 	"github.com/moqmesh/moqmesh/moq/session/core"
 	"github.com/moqmesh/moqmesh/moq/wire"
+	"github.com/moqmesh/moqmesh/moq/wire/moqt"
 )
 
 // shares reports whether the peer's namespaces are open to other publishers, as the drafts have it. To a peer that
@@ -15,6 +17,24 @@ import (
 func (s *Session) shares() bool {
 	plain := !s.peerSetup.Hop().OK && !s.peerSetup.RelayCost.OK && !s.quirks().contiguous
 	return plain && s.peer.Config.Server && !s.peer.Access.Peer
+}
+
+// routesTracks reports whether both sides are relays that tell each other who publishes a shared namespace.
+func (s *Session) routesTracks() bool { return s.peer.Config.Tracks && s.peerTracks && s.d.Cluster }
+
+// relayOf returns whose publishers a request of the peer is for, see [moq.SubscribeOptions.Relay].
+func (s *Session) relayOf(p moqt.Params) uint64 {
+	if s.routesTracks() {
+		return p.Relay
+	}
+	return 0
+}
+
+// infoFrom is infoOf for a request that is for the publishers at a relay.
+func (s *Session) infoFrom(ctx context.Context, t *moq.Track, relay uint64) (moq.TrackInfo, error) {
+	ctx, cancel := context.WithTimeoutCause(ctx, s.peer.Limits.Request, moq.ErrTimeout)
+	defer cancel()
+	return t.InfoFrom(ctx, relay)
 }
 
 // sharedRoute returns the route of a namespace that the peer shares.

@@ -32,7 +32,7 @@ func (s *Session) settleStreams(ctx context.Context) error {
 	setup.SetPriority(peering.ControlUrgency)
 	message := s.encode(s.setup())
 	if s.peer.Config.Ranges {
-		message = withRanges(message, s.v)
+		message = withOption(message, s.v, optionRanges)
 	}
 	if _, err := setup.Write(message); err != nil {
 		return fmt.Errorf("send setup: %w", err)

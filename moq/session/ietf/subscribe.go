@@ -130,7 +130,8 @@ func (u *subscription) begin(ctx context.Context) error {
 	}
 	key := moq.TrackKey{Suffix: suffix, Name: u.m.Track.Name}
 	u.out = u.s.served(u.x.id())
-	if next := u.m.Params.NewGroup; next.OK {
+	next, relay := u.m.Params.NewGroup, u.s.relayOf(u.m.Params)
+	if next.OK && relay == 0 { // this opens the track at all publishers
 		t, err := b.HoldForNewGroup(key, next.V)
 		if err != nil {
 			return err
@@ -142,7 +143,10 @@ func (u *subscription) begin(ctx context.Context) error {
 		return err
 	}
 	defer drop()
-	info, err := u.s.infoOf(ctx, t)
+	if next.OK && relay != 0 {
+		t.RequestGroup(next.V)
+	}
+	info, err := u.s.infoFrom(ctx, t, relay)
 	if err != nil {
 		return err
 	}
@@ -177,9 +181,7 @@ func (s *Session) served(alias uint64) served {
 
 // infoOf waits for the track's info, as long as for any answer.
 func (s *Session) infoOf(ctx context.Context, t *moq.Track) (moq.TrackInfo, error) {
-	ctx, cancel := context.WithTimeoutCause(ctx, s.peer.Limits.Request, moq.ErrTimeout)
-	defer cancel()
-	return t.Info(ctx)
+	return s.infoFrom(ctx, t, 0)
 }
 
 // open opens the track, immediately with a reader if the start is already known, because that
@@ -190,6 +192,9 @@ func (u *subscription) open(ctx context.Context, b *moq.Broadcast, key moq.Track
 			return nil, nil, err
 		}
 		return u.v.Track(), func() {}, nil
+	}
+	if !b.IsReplay() {
+		return b.HoldFrom(key, u.s.relayOf(u.m.Params))
 	}
 	return u.s.hold(ctx, b, key, u.m.Params.Filter.V.Kind == moqt.FilterRelative)
 }
@@ -265,6 +270,7 @@ func (u *subscription) options() moq.SubscribeOptions {
 	p := u.m.Params
 	o := moq.SubscribeOptions{Priority: 127, MaxAge: trackAge, Start: startOf(p.Filter.V, u.at, u.s.v)}
 	o.End, o.EndFrame = endOf(p.Filter.V)
+	o.Relay = u.s.relayOf(p)
 	if u.v != nil {
 		o.MaxAge = u.s.deliveryTimeout(u.v.Track())
 	}

@@ -60,6 +60,9 @@ type Params struct {
 	RouteMetrics []byte
 	// Publisher is the hop id of the publisher that a subscription is for; 0 = any. To the same peers.
 	Publisher uint64
+	// Relay is the hop id of the relay whose publishers a subscription or a fetch is for; 0 = all. Only between
+	// moqmesh relays that have agreed on it.
+	Relay uint64
 }
 
 // DefaultPriority is the priority of subscribers and publishers who name none.
@@ -90,6 +93,7 @@ const (
 	paramHidden                  = 0x40b5e
 	paramRouteMetrics            = 0x6d6d01 // ours
 	paramPublisher               = 0x6d6d02 // ours
+	paramRelay                   = 0x6d6d04 // ours
 )
 
 // hasParam reports whether a parameter exists. Fields of 14's messages do not
@@ -111,7 +115,7 @@ func (d Dialect) hasParam(id uint64) bool {
 		return v >= Draft19
 	case paramFill, paramIncludeProperties:
 		return v >= Draft20
-	case paramHopPath, paramRouteCost, paramRouteMetrics, paramPublisher:
+	case paramHopPath, paramRouteCost, paramRouteMetrics, paramPublisher, paramRelay:
 		return d.cluster()
 	default:
 		return false
