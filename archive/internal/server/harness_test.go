@@ -192,18 +192,19 @@ func (r *rig) fetch(path, name string, group uint64) (frames []moq.Frame) {
 
 // watch collects the frames of a track until the test ends. ended reports whether the track has finished.
 func (r *rig) watch(b *moq.Broadcast, name string) (frames func() []client.Frame, ended func() bool) {
-	var got []client.Frame
-	var over bool
+	var got atomic.Pointer[[]client.Frame] // synctest.Wait orders only the writes before a read, and the track goes on
+	var over atomic.Bool
+	got.Store(new([]client.Frame))
 	go func() {
 		for f, err := range client.Frames(r.t.Context(), b, moq.TrackKey{Name: name}, moq.SubscribeOptions{MaxAge: time.Minute}) {
 			if err != nil {
 				return
 			}
-			got = append(got, f)
+			got.Store(new(append(*got.Load(), f)))
 		}
-		over = true
+		over.Store(true)
 	}()
-	return func() []client.Frame { synctest.Wait(); return got }, func() bool { synctest.Wait(); return over }
+	return func() []client.Frame { synctest.Wait(); return *got.Load() }, func() bool { synctest.Wait(); return over.Load() }
 }
 
 // publisher writes groups of a second and framesInGroup frames to the track "data". Its name is part of each frame.
