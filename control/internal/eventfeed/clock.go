@@ -41,6 +41,8 @@ type clock struct {
 	mu      sync.Mutex
 	frame   frameTime
 	reason  error // why no frame may come
+	ended   bool  // the run of frame is over
+	holds   int   // the frames that next has returned, and whose events are not stored yet
 	changed gate.Gate
 }
 
@@ -58,16 +60,41 @@ func (c *clock) explain(reason error) {
 }
 
 // next waits for a frame. The last one would not do: its publisher may have died since, and nobody would see its time.
-func (c *clock) next(ctx context.Context, timeout time.Duration) (frameTime, error) {
+// Unless it fails, the caller has to call release when it has stored its event.
+func (c *clock) next(ctx context.Context, timeout time.Duration) (frame frameTime, err error) {
 	waiting, cancel := context.WithTimeout(ctx, timeout)
 	defer cancel()
-	frame, err := c.after(waiting, c.newest())
+	known := c.newest()
+	err = c.changed.Wait(waiting, &c.mu, func() bool {
+		if c.frame == known || c.ended {
+			return false
+		}
+		frame = c.frame
+		c.holds++
+		return true
+	})
 	if err == nil || ctx.Err() != nil {
 		return frame, err
 	}
 	c.mu.Lock()
 	defer c.mu.Unlock()
 	return frameTime{}, c.reason
+}
+
+func (c *clock) release() {
+	c.mu.Lock()
+	defer c.mu.Unlock()
+	c.holds--
+	c.changed.Open()
+}
+
+// end gives out no further frame of the run, and waits until the events of those that it has given out are stored.
+func (c *clock) end(ctx context.Context) error {
+	c.mu.Lock()
+	c.ended = true
+	c.changed.Open()
+	c.mu.Unlock()
+	return c.changed.Wait(ctx, &c.mu, func() bool { return c.holds == 0 })
 }
 
 // after returns the newest frame once that is another than the given one.
@@ -82,7 +109,7 @@ func (c *clock) after(ctx context.Context, known frameTime) (frame frameTime, er
 func (c *clock) set(frame frameTime) {
 	c.mu.Lock()
 	defer c.mu.Unlock()
-	c.frame, c.reason = frame, ErrNotLive
+	c.frame, c.reason, c.ended = frame, ErrNotLive, false
 	c.changed.Open()
 }
 

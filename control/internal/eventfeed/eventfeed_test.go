@@ -320,3 +320,42 @@ func TestRestartedPublisherWithoutARunInheritsOnlyPlannedEvents(t *testing.T) {
 	})
 	s.watch().expect(t, kept[0], next)
 }
+
+func TestEventOfTheLastFrameIsPublished(t *testing.T) {
+	s := newSite(t)
+	source, v := s.encode("r1", time.Hour), s.watch()
+	p, _ := s.instance()
+	first := s.mustSend(p, events.Event{ID: "first"}, nil)
+	v.expect(t, first)
+
+	var last store.TimedEvent
+	must(t, p.Send(t.Context(), s.stream, events.Event{ID: "last", Type: "test"}, nil, func(e store.TimedEvent) error {
+		last = e
+		source.stop()
+		s.awaitEndOfRun(p)
+		return nil
+	}))
+	v.expect(t, first, last)
+}
+
+// awaitEndOfRun waits until an instance has seen the stream's publisher leave.
+func (s *site) awaitEndOfRun(p *Publisher) {
+	p.mu.Lock()
+	c := &p.feeds[s.stream.ID].clock
+	p.mu.Unlock()
+	must(s.t, c.changed.Wait(s.t.Context(), &c.mu, func() bool { return c.ended }))
+}
+
+func TestLastEventOfAnotherInstanceIsPublished(t *testing.T) {
+	s := newSite(t)
+	source, v := s.encode("r1", time.Hour), s.watch()
+	p, _ := s.instance()
+	first := s.mustSend(p, events.Event{ID: "first"}, nil)
+	v.expect(t, first)
+
+	last := first
+	last.ID, last.Time, last.Due = "last", source.time(), time.Now()
+	must(t, s.store.TimedEvents().Add(t.Context(), time.Now(), last, 10))
+	source.stop()
+	v.expect(t, first, last)
+}

@@ -111,7 +111,11 @@ func (f *feed) serveRun(ctx context.Context) error {
 	known := f.clock.newest()
 	f.previous = cmp.Or(f.previous, known)
 	work, ctx := errgroup.WithContext(ctx)
-	work.Go(func() error { return f.clock.follow(ctx, source) })
+	work.Go(func() error {
+		ended := f.clock.follow(ctx, source)
+		// Calls that have one of the last frames, also at other instances, are given the time to store their events.
+		return cmp.Or(f.clock.end(ctx), timing.Sleep(ctx, pollPeriod), ended)
+	})
 	work.Go(func() error { return f.publish(ctx, track, known) })
 	return work.Wait()
 }
@@ -196,6 +200,9 @@ func (f *feed) publish(ctx context.Context, track *moq.TrackWriter, known frameT
 		case <-ctx.Done():
 			err = context.Cause(ctx)
 		}
+	}
+	if errors.Is(err, errRunEnded) {
+		err = cmp.Or(f.write(context.WithoutCancel(ctx), writer, &at), err)
 	}
 	return cmp.Or(writer.EndGroup(), err)
 }

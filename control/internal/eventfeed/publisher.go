@@ -88,6 +88,9 @@ func (p *Publisher) Send(
 	if err != nil {
 		return err
 	}
+	defer f.clock.release()
+	ctx, cancel := context.WithTimeout(ctx, storeTimeout) // the next run's events wait for this call
+	defer cancel()
 	timed, size, err := place(e, at, frame)
 	if err != nil {
 		return err
