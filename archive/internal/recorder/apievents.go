@@ -14,6 +14,9 @@ import (
 	"github.com/moqmesh/moqmesh/moq"
 )
 
+// lastEventsTime is how long after a broadcast's end the API may still publish the events of its last frames.
+const lastEventsTime = 500 * time.Millisecond
+
 // apiEvents stores the events that the control API publishes beside a broadcast, as one more track of its run. The
 // API's publishers replace each other, so the track has groups of its own. As in any event timeline, the first object
 // of a group has all records that still apply, and the others have what is new.
@@ -56,6 +59,13 @@ func (r *recording) startAPIEvents(ctx context.Context) {
 		})
 	})
 	r.work.Go(func() { a.record(ctx, objects) })
+}
+
+// awaitLastEvents keeps a recording open for the events of its last frames, if the API is publishing any.
+func (r *recording) awaitLastEvents(ctx context.Context) {
+	if feed.HasAPIEvents(r.cfg.Origin, r.name) {
+		_ = timing.Sleep(ctx, lastEventsTime) // the recording is complete either way
+	}
 }
 
 func (a *apiEvents) record(ctx context.Context, objects <-chan feed.EventObject) {

@@ -142,6 +142,7 @@ func (r *recording) run(ctx context.Context, changed <-chan struct{}) error {
 			return context.Cause(ctx)
 		}
 	}
+	r.awaitLastEvents(ctx)
 	return nil
 }
 

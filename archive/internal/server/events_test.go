@@ -179,12 +179,15 @@ func TestAPIEvents(t *testing.T) {
 		r.start()
 		p.send(5 * time.Second)
 		p.end()
+		time.Sleep(200 * time.Millisecond) // by which another instance of the API publishes later
+		api.send("last", "r1")
+		time.Sleep(time.Second)
 		api.send("late", "r1")
 		run := r.only()
 		if run.Live {
 			t.Error("the events of the API keep the run open")
 		}
-		expectList(t, "groups", r.apiEvents(run.Path), "2000 a", "4000 a b", "6000 a b c", "21000 d")
+		expectList(t, "groups", r.apiEvents(run.Path), "2000 a", "4000 a b", "6000 a b c", "21000 d", "26000 d last")
 		want := []catalog.DataTrack{{Name: events.APITrack, EventType: events.EventType}}
 		both := []catalog.Documents{{Hang: r.newest(run.Path, "catalog.json")}, {MSF: r.newest(run.Path, "catalog")}}
 		for _, docs := range both {

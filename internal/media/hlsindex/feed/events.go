@@ -113,6 +113,11 @@ func APIEvents(ctx context.Context, origin *moq.Origin, broadcast string, take f
 	})
 }
 
+// HasAPIEvents reports whether the control API is publishing events beside a broadcast.
+func HasAPIEvents(origin *moq.Origin, broadcast string) bool {
+	return findSide(origin, sidepath.Events.Path(broadcast)) != nil
+}
+
 // OfRun reports whether a record of the control API is for the run that a broadcast's catalog names; "" = it names
 // none.
 func OfRun(r events.Record, run string) bool {

@@ -11,23 +11,15 @@ import (
 // has another publisher or none. The source is zero if there is none. The context of read ends when its source is
 // outdated.
 func followSide(ctx context.Context, origin *moq.Origin, path string, read func(context.Context, Source)) {
-	reader := moq.Reader{Hidden: true}
-	w := origin.Watch(path, reader)
+	w := origin.Watch(path, moq.Reader{Hidden: true})
 	defer w.Close()
-	announced := func() *moq.Broadcast {
-		b, suffix, err := origin.Find(path, reader)
-		if err != nil || suffix != "" { // with a suffix, the publisher of a parent would answer
-			return nil
-		}
-		return b
-	}
 	for ctx.Err() == nil {
-		s := Source{Broadcast: announced()}
+		s := Source{Broadcast: findSide(origin, path)}
 		current, stop := context.WithCancel(ctx)
 		var reading sync.WaitGroup
 		reading.Go(func() { read(current, s) })
 		var err error
-		for err == nil && announced() == s.Broadcast {
+		for err == nil && findSide(origin, path) == s.Broadcast {
 			_, err = w.Wait(ctx)
 		}
 		stop()
@@ -35,4 +27,13 @@ func followSide(ctx context.Context, origin *moq.Origin, path string, read func(
 			return
 		}
 	}
+}
+
+// findSide returns the broadcast that is announced at a side path, or nil.
+func findSide(origin *moq.Origin, path string) *moq.Broadcast {
+	b, suffix, err := origin.Find(path, moq.Reader{Hidden: true})
+	if err != nil || suffix != "" { // with a suffix, the publisher of a parent would answer
+		return nil
+	}
+	return b
 }
