@@ -20,7 +20,7 @@ type served struct {
 	objects bool            // it uses the extension for objects
 	tracks  bool            // and that for tracks
 
-	departure atomic.Pointer[error] // see endOnDeparture; any goroutine can set it
+	departure atomic.Pointer[error] // see EndWithPublishers; any goroutine can set it
 
 	answers   []byte // control messages that were not written yet
 	began     bool   // SUBSCRIBE_START was sent

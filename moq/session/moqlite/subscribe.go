@@ -1,11 +1,9 @@
 package moqlite
 
 import (
-	"cmp"
 	"context"
 	"time"
 
-	"github.com/moqmesh/moqmesh/internal/timing"
 	"github.com/moqmesh/moqmesh/moq"
 	"github.com/moqmesh/moqmesh/moq/session/core"
 	"github.com/moqmesh/moqmesh/moq/session/internal/egress"
@@ -54,8 +52,7 @@ func (s *Session) serveSubscribe(ctx context.Context, q *request) {
 	if q.relay != 0 {
 		serving, stop := context.WithCancel(ctx)
 		defer stop()
-		s.peer.Work.Go(func() { endOnDeparture(serving, v, out, q.relay) })
-		s.peer.Work.Go(func() { endOnLoop(serving, v, out, q.relay) })
+		s.peer.EndWithPublishers(serving, v, q.relay, &out.departure)
 	}
 	<-v.Done()
 	// Peers close their half when the last group has arrived. Until then the session should stay
@@ -68,42 +65,6 @@ func (s *Session) serveSubscribe(ctx context.Context, q *request) {
 	case <-ctx.Done():
 	}
 	q.Stop(core.StreamCancelled) // ends readUpdates, unless the peer has sent FIN
-}
-
-// departureWait is how long a subscription continues after the publishers that it is for have left. Their last objects
-// have that time to arrive, and a lost route to be replaced.
-const departureWait = time.Second
-
-// endOnDeparture ends a subscription to the publishers at a relay when its track continues without them.
-func endOnDeparture(ctx context.Context, v *egress.Delivery, out *served, relay uint64) {
-	for {
-		if left, _ := v.Track().AwaitDeparture(ctx, relay); !left || timing.Sleep(ctx, departureWait) != nil {
-			return
-		}
-		now, cancel := context.WithTimeout(ctx, 0)
-		left, reason := v.Track().AwaitDeparture(now, relay)
-		cancel()
-		if left {
-			out.departure.Store(new(cmp.Or(reason, error(finishedWith(v.Track().EndReason())))))
-			v.Leave()
-			return
-		}
-	}
-}
-
-// loopCheckEvery is how often endOnLoop looks at the feeds of its track.
-const loopCheckEvery = 2 * time.Second
-
-// endOnLoop ends a subscription to the publishers at a relay when it only keeps a loop of relays alive.
-func endOnLoop(ctx context.Context, v *egress.Delivery, out *served, relay uint64) {
-	watch := moq.LoopWatch{Track: v.Track(), Relay: relay}
-	for timing.Sleep(ctx, loopCheckEvery) == nil {
-		if watch.Looping(time.Now()) {
-			out.departure.Store(new(moq.ErrUnroutable))
-			v.Leave()
-			return
-		}
-	}
 }
 
 // halfCloseTime is how long we wait for the peer to close its half after the end of a subscription.

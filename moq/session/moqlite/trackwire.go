@@ -124,12 +124,8 @@ func readEndReason(r *bufio.Reader) (string, error) {
 	return string(body), nil
 }
 
-// finishedWith ends a subscription to the publishers at one relay, who have finished a track that others continue.
-func finishedWith(reason string) *peering.Refusal {
-	return peering.NewRefusal(moqt.PublishDone{Status: moqt.DoneTrackEnded, Reason: reason}, moq.ErrCancelled)
-}
-
-// finished reports whether err is a finishedWith of the peer, and returns its text.
+// finished reports whether err says that the publishers at one relay have finished a track that others continue, and
+// returns their text.
 func finished(err error) (reason string, ok bool) {
 	r, ok := errors.AsType[*peering.Refusal](err)
 	if !ok {

@@ -16,7 +16,8 @@ import (
 func FuzzRefusal(f *testing.F) {
 	busy := moqt.RequestError{Code: moqt.ExcessiveLoad, Retry: moqt.Some(time.Second), Reason: "busy"}
 	f.Add(appendRefusal(nil, peering.NewRefusal(busy, moq.ErrNotFound)))
-	f.Add(appendRefusal(nil, finishedWith("bye")))
+	ended := moqt.PublishDone{Status: moqt.DoneTrackEnded, Reason: "bye"}
+	f.Add(appendRefusal(nil, peering.NewRefusal(ended, moq.ErrCancelled)))
 	read := func(b []byte) (*peering.Refusal, bool) {
 		return errors.AsType[*peering.Refusal](readRefusal(bufio.NewReader(bytes.NewReader(b))))
 	}
