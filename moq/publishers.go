@@ -363,22 +363,34 @@ func (b *Broadcast) HoldFrom(key TrackKey, relay uint64) (t *Track, drop func(),
 	}, nil
 }
 
-// InfoFrom is Info for a track from HoldFrom. It fails if the publishers at that relay do not have the track.
+// InfoFrom is Info for a track from HoldFrom. It fails if the publishers at that relay do not have the track. It does not
+// wait for the others then, because their relay may be waiting for this answer.
 func (t *Track) InfoFrom(ctx context.Context, relay uint64) (TrackInfo, error) {
-	info, err := t.Info(ctx)
-	if err != nil || relay == 0 {
-		return info, err
+	if relay == 0 {
+		return t.Info(ctx)
+	}
+	t.mu.Lock()
+	waits := !t.answeredLocked()
+	t.mu.Unlock()
+	if waits {
+		t.b.carried.wait(1)
+		defer t.b.carried.wait(-1)
 	}
 	var refused error
-	err = t.wait(ctx, func() bool {
+	err := t.wait(ctx, func() bool {
 		if t.leftLocked(relay) {
 			refused = t.reasonLocked(relay)
-			return true
+			return t.answeredLocked() || refused != nil && !errors.Is(refused, ErrClosed) // a lost route can be replaced
 		}
+		refused = nil
 		answered := func(f *feed) bool { return f.relay == relay && f.answered }
-		return !t.feeds.shared || t.complete || t.err != nil || slices.ContainsFunc(t.feeds.all(), answered)
+		settled := !t.feeds.shared || t.complete || t.err != nil || slices.ContainsFunc(t.feeds.all(), answered)
+		return settled && t.answeredLocked()
 	})
-	return info, cmp.Or(err, refused)
+	if err = cmp.Or(err, refused); err != nil {
+		return TrackInfo{}, err
+	}
+	return t.Info(ctx)
 }
 
 // AwaitDeparture waits until the track continues without the publishers at a relay. reason is nil if they have finished

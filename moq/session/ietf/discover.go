@@ -164,6 +164,13 @@ type learnt struct {
 	names map[string]*learntName // by path relative to the root
 	// assumed are paths to treat as advertised once the session runs, see Assume.
 	assumed []string
+	sources map[string]*sharedSource // by namespace
+}
+
+// sharedSource is the source of a namespace and its publications. A feed from it continues whichever of them ends.
+type sharedSource struct {
+	upstream
+	users int
 }
 
 type learntName struct {
@@ -185,6 +192,7 @@ func (s *Session) joinOrigin() {
 	k := &s.learnt
 	k.mu.Lock()
 	k.n, k.names = s.peer.Join(cost), make(map[string]*learntName)
+	k.sources = make(map[string]*sharedSource)
 	k.mu.Unlock()
 	for _, path := range k.assumed {
 		_ = s.assume(path) // a path that the peer may not publish is left out
@@ -195,7 +203,8 @@ func (s *Session) joinOrigin() {
 // only the route is new.
 func (s *Session) learn(ns moqt.TrackNamespace, r moqt.Route, again bool) error {
 	path, err := ns.Path()
-	if err != nil || !s.peer.Access.Publish(path) {
+	namespace := s.namespaceOf(path)
+	if err != nil || !s.peer.Access.Publish(namespace) {
 		return errUnauthorized
 	}
 	if s.pace.Await(s.peer.Conn.Context()) != nil {
@@ -212,13 +221,12 @@ func (s *Session) learn(ns moqt.TrackNamespace, r moqt.Route, again bool) error 
 		if len(k.names) >= s.peer.Limits.Announcements {
 			return s.surplus(core.LimitAnnouncements, fmt.Errorf("more than %d announcements", len(k.names)))
 		}
-		allowed, release := s.peer.Publishing(path)
+		allowed, release := s.peer.Publishing(namespace)
 		if !allowed { // the token has changed in the meantime
 			release()
 			return errUnauthorized
 		}
-		watchdog := ingress.NewWatchdog(k.n, s.peer.Path(path), s.peer.Limits.Request, s.peer.Silent)
-		name = &learntName{source: &upstream{s: s, path: path, watchdog: watchdog}, release: release}
+		name = &learntName{source: s.takeSourceLocked(namespace), release: release}
 		if s.shares() {
 			name.sharedID = s.peer.Access.Origin.SharedID(s.peer.Path(path), core.RandomID())
 		}
@@ -232,8 +240,33 @@ func (s *Session) learn(ns moqt.TrackNamespace, r moqt.Route, again bool) error 
 	if name.sharedID != 0 {
 		announced = sharedRoute(name.sharedID)
 	}
-	k.n.Announce(time.Now(), s.peer.Path(path), name.source, announced)
+	if p, ok := route.ParsePublication(s.peer.Path(path)); ok && namespace != path {
+		k.n.AnnouncePublication(time.Now(), p, name.source, announced)
+	} else {
+		k.n.Announce(time.Now(), s.peer.Path(path), name.source, announced)
+	}
 	return nil
+}
+
+// takeSourceLocked returns the source of a namespace, until giveSourceLocked. It needs learnt.mu.
+func (s *Session) takeSourceLocked(namespace string) *upstream {
+	k := &s.learnt
+	source := k.sources[namespace]
+	if source == nil {
+		watchdog := ingress.NewWatchdog(k.n, s.peer.Path(namespace), s.peer.Limits.Request, s.peer.Silent)
+		source = &sharedSource{upstream: upstream{s: s, path: namespace, watchdog: watchdog}}
+		k.sources[namespace] = source
+	}
+	source.users++
+	return &source.upstream
+}
+
+func (k *learnt) giveSourceLocked(namespace string) {
+	source := k.sources[namespace]
+	source.users--
+	if source.users == 0 {
+		delete(k.sources, namespace)
+	}
 }
 
 // surplus refuses an advertisement that exceeds a limit. If it is part of a list that we requested,
@@ -275,6 +308,7 @@ func (s *Session) forget(ns moqt.TrackNamespace) {
 		return
 	}
 	delete(k.names, path)
+	k.giveSourceLocked(name.source.path)
 	name.release()
 	s.peer.Admitted.Ingress.AnnouncesEnded.Add(1)
 	k.n.Withdraw(time.Now(), s.peer.Path(path))

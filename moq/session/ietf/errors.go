@@ -81,6 +81,9 @@ func requestCode(err error) (moqt.RequestCode, string) {
 	if peering.Overloaded(err) {
 		err = errTooMuch
 	}
+	if errors.Is(err, moq.ErrRestarted) {
+		return moqt.DoesNotExist, restartedReason
+	}
 	for _, c := range requestCodes {
 		if errors.Is(err, c.err) {
 			return c.code, c.err.Error()
@@ -120,6 +123,9 @@ func failedDone(id uint64, err error) moqt.PublishDone {
 	if !ok {
 		m.Status, m.Reason = doneStatus(err), err.Error()
 	}
+	if errors.Is(err, moq.ErrRestarted) {
+		m.Reason = restartedReason
+	}
 	m.RequestID = id
 	return m
 }
@@ -136,6 +142,9 @@ func (s *Session) keepMessage(m moqt.Message, means error) error {
 // returns other errors unchanged.
 func (s *Session) modelError(err error) error {
 	if refused, ok := errors.AsType[refusal](err); ok {
+		if s.restarted(refused.Reason) {
+			return moq.ErrRestarted
+		}
 		return s.keepMessage(refused.RequestError, s.meaningOf(err))
 	}
 	return s.meaningOf(err)

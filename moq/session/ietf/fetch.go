@@ -69,6 +69,7 @@ func (s *Session) fetchStandalone(ctx context.Context, m moqt.Fetch, p *fetchRep
 	if !relative(m.Range) && (single || !b.IsReplay()) {
 		p.reads(b)
 		p.fetch.From, p.fetch.To = part.locations()
+		p.fetch.Relay = s.relayOf(m.Params)
 		return p.fetch.Serve(ctx, b, key)
 	}
 	t, drop, err := s.hold(ctx, b, key, true)

@@ -15,7 +15,7 @@ import (
 // allowed reports whether the peer may see an absolute path.
 func (s *Session) allowed(path string) bool {
 	rel, ok := wire.TrimPathPrefix(path, s.peer.Access.Root)
-	return ok && nameable(rel) && s.peer.Access.Subscribe(rel)
+	return ok && nameable(rel) && s.peer.Access.Subscribe(s.namespaceOf(rel))
 }
 
 // nameable reports whether a path is short enough for a namespace. Peers that speak MoQ Transport
@@ -31,7 +31,7 @@ func nameable(path string) bool {
 // reader identifies the peer when it looks up routes.
 func (s *Session) reader() moq.Reader {
 	r := s.peer.Reader(s.peerSetup.Hop().V, s.allowed)
-	r.Itself = s.shares()
+	r.Itself, r.Publications = s.shares(), s.routesTracks()
 	return r
 }
 
@@ -56,9 +56,18 @@ func (s *Session) findWithin(ctx context.Context, ns moqt.TrackNamespace, wait t
 	return b, suffix, err
 }
 
-// beginWithin is begin, but until the peer's RENDEZVOUS_TIMEOUT it also waits for a track that the publishers of its
-// namespace do not have yet. Those who do not send PUBLISH have to be asked again.
+// beginWithin accepts a subscription that lasts until ctx ends. One for some publishers of its track ends with those.
 func (u *subscription) beginWithin(ctx context.Context) error {
+	err := u.rendezvous(ctx)
+	if relay := u.s.relayOf(u.m.Params); err == nil && relay != 0 && !u.v.Track().IsReplay() {
+		u.s.peer.EndWithPublishers(ctx, u.v, relay, &u.out.departure)
+	}
+	return err
+}
+
+// rendezvous is begin, but until the peer's RENDEZVOUS_TIMEOUT it also waits for a track that the publishers of its
+// namespace do not have yet. Those who do not send PUBLISH have to be asked again.
+func (u *subscription) rendezvous(ctx context.Context) error {
 	patience := &u.m.Params.RendezvousTimeout.V
 	if *patience <= 0 {
 		return u.begin(ctx)

@@ -167,6 +167,9 @@ func (p *pull) settle(ctx context.Context, done moqt.PublishDone) error {
 	case moqt.DoneMalformedTrack:
 		return p.s.keepMessage(done, moq.ErrMalformed)
 	}
+	if p.s.restarted(done.Reason) {
+		return moq.ErrRestarted
+	}
 	ended := fmt.Errorf("subscription ended: %s (%s): %w", done.Status, done.Reason, moq.ErrCancelled)
 	return p.s.keepMessage(done, ended)
 }

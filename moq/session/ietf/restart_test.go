@@ -36,8 +36,7 @@ func (s *sender) sendDatagrams(wholeGroups bool, text string, numbers ...uint64)
 }
 
 func TestRestartLeavesNothingOfTheOldTrack(t *testing.T) {
-	synctest.Test(t, func(t *testing.T) {
-		r := newRow(t)
+	eachRow(t, func(t *testing.T, r row) {
 		old := r.offerAt(r.relays[0], r.v, cameraTrack, nil)
 		old.sendDatagrams(true, "old", 38, 39)
 		old.sendGroups("old", 40, 41)
@@ -113,8 +112,7 @@ func TestRestartReplacesAllFormerPublishers(t *testing.T) {
 	for at := range 3 {
 		for _, ring := range []bool{false, true} {
 			t.Run(fmt.Sprintf("relay %d, ring %t", at, ring), func(t *testing.T) {
-				synctest.Test(t, func(t *testing.T) {
-					r := newRow(t)
+				eachRow(t, func(t *testing.T, r row) {
 					if ring {
 						r.link(r.last(), r.relays[0], defaultLink)
 					}
@@ -145,7 +143,7 @@ func TestRestartResetsRunningFetches(t *testing.T) {
 	for _, at := range [][2]int{{0, 0}, {2, 2}, {2, 0}} {
 		t.Run(fmt.Sprintf("%d links, watched at relay %d", at[0], at[1]), func(t *testing.T) {
 			synctest.Test(t, func(t *testing.T) {
-				r := row{newChain(t, 1, slices.Repeat([]string{defaultLink}, at[0])...), moqt.Draft22}
+				r := row{chain: newChain(t, 1, slices.Repeat([]string{defaultLink}, at[0])...), v: moqt.Draft22}
 				old := r.offerAt(r.relays[0], r.v, cameraTrack, nil)
 				r.askAt(r.relays[at[1]], cameraTrack, moqt.Params{})
 				pass(time.Second)

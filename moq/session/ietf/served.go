@@ -22,6 +22,8 @@ type served struct {
 	ended    atomic.Bool // an object has reported the end of the track
 	standing egress.Standing
 	err      error // why the track failed
+
+	departure atomic.Pointer[error] // see EndWithPublishers; any goroutine can set it
 }
 
 // AppendHeader appends the header of a stream with a subgroup, or with a whole group as one.
@@ -102,8 +104,12 @@ func (v *served) ranged() bool { return v.standing.Reached && !v.standing.Draine
 // Failed stores the reason.
 func (v *served) Failed(err error) { v.err = err }
 
-// Left does nothing.
-func (v *served) Left() {}
+// Left stores the reason, if it is the publishers who have left.
+func (v *served) Left() {
+	if reason := v.departure.Load(); reason != nil {
+		v.err = *reason
+	}
+}
 
 // sendEnd reports the end of the track on its own stream.
 func (v *served) sendEnd(conn core.Conn) {

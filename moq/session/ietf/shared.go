@@ -22,6 +22,14 @@ func (s *Session) shares() bool {
 // routesTracks reports whether both sides are relays that tell each other who publishes a shared namespace.
 func (s *Session) routesTracks() bool { return s.peer.Config.Tracks && s.peerTracks && s.d.Cluster }
 
+// namespaceOf returns the path itself, unless it is that of a publication, and the peer knows those.
+func (s *Session) namespaceOf(path string) string {
+	if p, ok := route.ParsePublication(path); ok && s.routesTracks() {
+		return p.Namespace
+	}
+	return path
+}
+
 // relayOf returns whose publishers a request of the peer is for, see [moq.SubscribeOptions.Relay].
 func (s *Session) relayOf(p moqt.Params) uint64 {
 	if s.routesTracks() {
@@ -36,6 +44,12 @@ func (s *Session) infoFrom(ctx context.Context, t *moq.Track, relay uint64) (moq
 	defer cancel()
 	return t.InfoFrom(ctx, relay)
 }
+
+// restarted reports whether the text of an error says that the peer, one of our relays, has restarted the track. The
+// drafts have no code for that.
+func (s *Session) restarted(reason string) bool { return s.routesTracks() && reason == restartedReason }
+
+const restartedReason = "track restarted"
 
 // sharedRoute returns the route of a namespace that the peer shares.
 func sharedRoute(id uint64) route.Route { return route.Route{Hops: []uint64{id, 0}} }

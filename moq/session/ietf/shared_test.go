@@ -19,22 +19,34 @@ import (
 // row is three linked relays, for clients that share a namespace.
 type row struct {
 	*chain
-	v moqt.Version
+	v    moqt.Version
+	alpn string // of the first link
 }
 
 // eachPlacing runs f for two publishers at one relay, at neighbouring ones, and at the ends of a row.
 func eachPlacing(t *testing.T, f func(r row, first, second *side)) {
 	for _, at := range [][2]int{{0, 0}, {1, 1}, {0, 1}, {1, 0}, {0, 2}} {
 		t.Run(fmt.Sprintf("relays %d and %d", at[0], at[1]), func(t *testing.T) {
-			synctest.Test(t, func(t *testing.T) {
-				r := newRow(t)
-				f(r, r.relays[at[0]], r.relays[at[1]])
-			})
+			eachRow(t, func(_ *testing.T, r row) { f(r, r.relays[at[0]], r.relays[at[1]]) })
 		})
 	}
 }
 
-func newRow(t *testing.T) row { return row{newChain(t, 1, defaultLink, defaultLink), moqt.Draft18} }
+// draftLink is the ALPN of a link over MoQ Transport.
+var draftLink = moqt.Draft18.ALPN()
+
+// eachRow runs f in a bubble for links over moq-lite, and over MoQ Transport.
+func eachRow(t *testing.T, f func(t *testing.T, r row)) {
+	for _, link := range []string{defaultLink, draftLink} {
+		t.Run(link, func(t *testing.T) { synctest.Test(t, func(t *testing.T) { f(t, rowOver(t, link, link)) }) })
+	}
+}
+
+func newRow(t *testing.T) row { return rowOver(t, defaultLink, defaultLink) }
+
+func rowOver(t *testing.T, links ...string) row {
+	return row{newChain(t, 1, links...), moqt.Draft18, links[0]}
+}
 
 func cameras(name string) moqt.Track { return moqt.Track{Namespace: cameraTrack.Namespace, Name: name} }
 
@@ -216,8 +228,7 @@ func TestFetchInASharedNamespace(t *testing.T) {
 
 // A publisher that is behind another cannot say that the groups after its last one do not exist.
 func TestFetchFromAPublisherThatIsBehind(t *testing.T) {
-	synctest.Test(t, func(t *testing.T) {
-		r := newRow(t)
+	eachRow(t, func(t *testing.T, r row) {
 		past := []item{{group: 2, payload: "two"}, {group: 3, payload: "three"}}
 		r.keep(r.offerAt(r.relays[0], r.v, cameraTrack, nil).speaker, past)
 		r.offerAt(r.relays[0], r.v, cameraTrack, nil).sendGroups("g", 9)
@@ -300,8 +311,7 @@ func TestSharedTrackEnds(t *testing.T) {
 func TestRestartedPublisherIsAnotherBroadcast(t *testing.T) {
 	for name, before := range map[string][]uint64{"same numbers": {0}, "lower numbers": {40, 41}} {
 		t.Run(name, func(t *testing.T) {
-			synctest.Test(t, func(t *testing.T) {
-				r := newRow(t)
+			eachRow(t, func(t *testing.T, r row) {
 				old := r.offerAt(r.relays[0], r.v, cameraTrack, nil)
 				viewers := r.askEverywhere(cameraTrack)
 				old.sendGroups("old", before...)
@@ -325,8 +335,7 @@ func TestRestartedPublisherIsAnotherBroadcast(t *testing.T) {
 
 func TestPublisherRestartsAtAnotherRelay(t *testing.T) {
 	for _, before := range []uint64{0, 40} {
-		synctest.Test(t, func(t *testing.T) {
-			r := newRow(t)
+		eachRow(t, func(t *testing.T, r row) {
 			old := r.offerAt(r.relays[0], r.v, cameraTrack, nil)
 			viewer := []*receiver{r.askAt(r.relays[0], cameraTrack, moqt.Params{})}
 			pass(100 * time.Millisecond)
@@ -340,8 +349,7 @@ func TestPublisherRestartsAtAnotherRelay(t *testing.T) {
 
 // A viewer who comes after the restart gets nothing of the former session.
 func TestFormerSessionIsLeftOut(t *testing.T) {
-	synctest.Test(t, func(t *testing.T) {
-		r := newRow(t)
+	eachRow(t, func(t *testing.T, r row) {
 		r.offerAt(r.relays[0], r.v, cameraTrack, nil).sendGroups("old", 40)
 		next := r.offerAt(r.last(), r.v, cameraTrack, nil)
 		next.sendGroups("new", 0)
@@ -353,9 +361,8 @@ func TestFormerSessionIsLeftOut(t *testing.T) {
 }
 
 func TestSharedTrackSurvivesALostLink(t *testing.T) {
-	synctest.Test(t, func(t *testing.T) {
-		r := newRow(t)
-		direct := r.link(r.last(), r.relays[0], defaultLink)
+	eachRow(t, func(t *testing.T, r row) {
+		direct := r.link(r.last(), r.relays[0], r.alpn)
 		audio := r.offerAt(r.relays[0], r.v, cameras("audio"), nil)
 		r.offerAt(r.last(), r.v, cameras("video"), nil)
 		viewers := r.askEverywhere(cameras("audio"))
@@ -374,28 +381,42 @@ func TestSharedNamespaceInRandomMeshes(t *testing.T) {
 		seeds = 200
 	}
 	for seed := range seeds {
-		t.Run(fmt.Sprint(seed), func(t *testing.T) { synctest.Test(t, func(t *testing.T) { tryMesh(t, seed) }) })
+		tryMeshes(t, seed)
 	}
 }
 
 // In these meshes relays follow each other's outdated routes to a publisher that has left.
 func TestLoopOfRelaysEnds(t *testing.T) {
 	for _, seed := range []uint64{71, 96, 168} {
-		t.Run(fmt.Sprint(seed), func(t *testing.T) { synctest.Test(t, func(t *testing.T) { tryMesh(t, seed) }) })
+		tryMeshes(t, seed)
 	}
 }
 
-func tryMesh(t *testing.T, seed uint64) {
-	random := rand.New(rand.NewPCG(seed, 4))
-	r := newRow(t)
+// tryMeshes tries one mesh with links over moq-lite, over MoQ Transport, and over both.
+func tryMeshes(t *testing.T, seed uint64) {
+	for name, links := range map[string][]string{
+		"moq-lite":      {defaultLink},
+		"MoQ Transport": {moqt.Draft17.ALPN(), draftLink, moqt.Draft20.ALPN(), moqt.Draft22.ALPN()},
+		"both":          {defaultLink, draftLink},
+	} {
+		t.Run(fmt.Sprintf("%d over %s", seed, name), func(t *testing.T) {
+			synctest.Test(t, func(t *testing.T) { tryMesh(t, seed, links) })
+		})
+	}
+}
+
+func tryMesh(t *testing.T, seed uint64, links []string) {
+	random, protocols := rand.New(rand.NewPCG(seed, 4)), rand.New(rand.NewPCG(seed, 5))
+	link := func() string { return pick(protocols, links...) }
+	r := rowOver(t, link(), link())
 	for range 2 {
 		from := pick(random, r.relays...)
-		r.link(r.addRelay(), from, defaultLink)
+		r.link(r.addRelay(), from, link())
 	}
 	var spare []core.Conn
 	for range 3 {
 		order := random.Perm(len(r.relays))
-		spare = append(spare, r.link(r.relays[order[0]], r.relays[order[1]], defaultLink))
+		spare = append(spare, r.link(r.relays[order[0]], r.relays[order[1]], link()))
 	}
 	names := []string{"a", "b", "c"}
 	publishers, viewers := make([]*sender, len(names)), make([][]*receiver, len(names))
@@ -430,12 +451,11 @@ func tryMesh(t *testing.T, seed uint64) {
 
 // An older relay sees one publisher, and gets all tracks from its neighbour.
 func TestSharedNamespaceBehindAnOlderRelay(t *testing.T) {
-	synctest.Test(t, func(t *testing.T) {
-		r := newRow(t)
+	eachRow(t, func(t *testing.T, r row) {
 		from := r.last()
 		older := &r.addRelay().conf
 		older.Tracks, older.Ranges = false, false
-		r.link(r.last(), from, defaultLink)
+		r.link(r.last(), from, r.alpn)
 		audio := r.offerAt(r.relays[0], r.v, cameras("audio"), nil)
 		early := r.askEverywhere(cameras("audio"))
 		audio.sendGroups("a", 0)
@@ -454,8 +474,7 @@ func TestSharedNamespaceBehindAnOlderRelay(t *testing.T) {
 }
 
 func TestEachPublisherNeedsPermission(t *testing.T) {
-	synctest.Test(t, func(t *testing.T) {
-		r := newRow(t)
+	eachRow(t, func(t *testing.T, r row) {
 		audio := r.offerAt(r.relays[0], r.v, cameraTrack, nil)
 		viewers := r.askEverywhere(cameraTrack)
 		restricted := *r.relays[0]
@@ -467,7 +486,7 @@ func TestEachPublisherNeedsPermission(t *testing.T) {
 			t.Errorf("PUBLISH is refused with %+v", m)
 		}
 		// Nor does a relay that may publish only below the namespace bring in its own publishers.
-		r.link(r.addRelay(), &restricted, defaultLink)
+		r.link(r.addRelay(), &restricted, r.alpn)
 		r.offerAt(r.last(), r.v, cameraTrack, nil).sendGroups("foreign", 1)
 		audio.sendGroups("a", 0)
 		expect(viewers, false, "a0")
@@ -517,8 +536,7 @@ func TestPublisherSubscribesToItsOwnTrack(t *testing.T) {
 }
 
 func TestBinaryNames(t *testing.T) {
-	synctest.Test(t, func(t *testing.T) {
-		r := newRow(t)
+	eachRow(t, func(t *testing.T, r row) {
 		track := moqt.Track{Namespace: moqt.TrackNamespace{"\x00\xff", "\x80/"}, Name: "\xfe\x01"}
 		p := r.offerAt(r.relays[0], r.v, track, nil)
 		p.sendGroups("g", 0)
@@ -541,8 +559,7 @@ func TestRefusalsArriveAsSent(t *testing.T) {
 		{Code: moqt.OtherRequestCode, Number: 0x7f01},
 	} {
 		t.Run(want.Code.String(), func(t *testing.T) {
-			synctest.Test(t, func(t *testing.T) {
-				r := newRow(t)
+			eachRow(t, func(t *testing.T, r row) {
 				p := r.advertiseAt(r.relays[0], "")
 				viewers := r.askEverywhere(cameraTrack)
 				_, stream := requestsTo[moqt.Subscribe](p.speaker)
@@ -564,8 +581,7 @@ func TestEndsArriveAsSent(t *testing.T) {
 		moqt.DoneTrackEnded, moqt.DoneGoingAway, moqt.DoneUnauthorized, moqt.DoneExpired, moqt.DoneExcessiveLoad,
 	} {
 		t.Run(want.String(), func(t *testing.T) {
-			synctest.Test(t, func(t *testing.T) {
-				r := newRow(t)
+			eachRow(t, func(t *testing.T, r row) {
 				p := r.offerAt(r.relays[0], r.v, cameraTrack, nil)
 				viewers := r.askEverywhere(cameraTrack)
 				p.sendGroups("g", 0)

@@ -34,6 +34,9 @@ func (s *Session) settleStreams(ctx context.Context) error {
 	if s.peer.Config.Ranges {
 		message = withOption(message, s.v, optionRanges)
 	}
+	if s.peer.Config.Tracks {
+		message = withOption(message, s.v, optionTracks)
+	}
 	if _, err := setup.Write(message); err != nil {
 		return fmt.Errorf("send setup: %w", err)
 	}
