@@ -12,12 +12,27 @@ func (t *Track) expireLocked() {
 	}
 	budget := t.info.units(t.info.MaxAge)
 	for kept := 0; kept < len(t.groups) && t.supersededLocked(t.groups[kept], budget); {
-		if g := t.groups[kept]; kept < maxSideBySide && (t.recentLocked(g, budget) || g.set.written()) {
+		switch g := t.groups[kept]; {
+		case g.set.within(t.info.MaxAge, g.arrivedAt): // a burst
+			return
+		case kept < maxSideBySide && (t.recentLocked(g, budget) || g.set.written() || t.youngLocked(g)):
 			kept++
-		} else {
+		default:
 			t.removeLocked(g, ErrExpired)
 		}
 	}
+}
+
+// youngLocked reports whether g is a group of objects, or a part of one, that has changed less than the track's age ago.
+// That age is real time in MoQ Transport, so timestamps alone must not end the groups of a burst.
+func (t *Track) youngLocked(g *Group) bool {
+	set := g.objectSet()
+	return set != nil && (set.within(t.info.MaxAge, g.arrivedAt) || set.within(t.info.MaxAge, set.active))
+}
+
+// within reports whether less than age has passed since a time. It is false if s is nil, or has come too late.
+func (s *objectSet) within(age time.Duration, since time.Time) bool {
+	return s != nil && !s.late && s.clock.Now().Sub(since) < age
 }
 
 // staleLocked reports whether g is at least budget timestamp units behind the live edge.
@@ -41,10 +56,7 @@ func (t *Track) supersededLocked(g *Group, budget uint64) bool {
 // recentLocked reports whether the last object of a superseded group is less than budget behind the live edge. MoQ
 // Transport lets groups grow side by side.
 func (t *Track) recentLocked(g *Group, budget uint64) bool {
-	set := g.set
-	if g.sub != nil {
-		set = g.sub.set
-	}
+	set := g.objectSet()
 	if set == nil || !set.largest.Set {
 		return false
 	}
@@ -55,9 +67,14 @@ func (t *Track) recentLocked(g *Group, budget uint64) bool {
 // staleLocked reports whether g has expired for this reader. A subgroup may continue a group that it has started.
 func (s *Subscription) staleLocked(g *Group) bool {
 	if g.sub != nil && s.lowest <= g.Sequence && g.Sequence < s.above {
-		return s.behindLocked(g, max(s.opts.MaxAge, finishGrace))
+		return s.expiredLocked(g, finishGrace)
 	}
-	return s.behindLocked(g, s.opts.MaxAge)
+	return s.expiredLocked(g, 0)
+}
+
+// expiredLocked applies the reader's MaxAge and timeout to g. Both count as at least grace.
+func (s *Subscription) expiredLocked(g *Group, grace time.Duration) bool {
+	return s.behindLocked(g, max(s.opts.MaxAge, grace)) || s.timedOutLocked(g, grace)
 }
 
 // behindLocked reports whether g is further behind the live edge than age.
@@ -65,10 +82,14 @@ func (s *Subscription) behindLocked(g *Group, age time.Duration) bool {
 	if s.t.info == nil || age == Unlimited {
 		return false
 	}
+	limit := s.t.info.MaxAge
 	if s.earlyLocked(g) {
 		age = max(age, overlap)
+		if s.objects && s.opts.MaxAge == 0 { // a relay may not have stated its age yet, see notePromisedLocked
+			age = limit
+		}
 	}
-	return s.t.staleLocked(g, s.t.info.units(min(age, s.t.info.MaxAge)))
+	return s.t.staleLocked(g, s.t.info.units(min(age, limit))) && (age < limit || !s.t.youngLocked(g))
 }
 
 // earlyLocked reports whether g is one of the first groups to arrive from a source since the reader
@@ -125,7 +146,7 @@ func (s *Subscription) Overdue(r *GroupReader) bool {
 	}
 	s.lock()
 	defer s.unlock()
-	return r.g.err == nil && s.behindLocked(r.g, max(s.opts.MaxAge, finishGrace))
+	return r.g.err == nil && s.expiredLocked(r.g, finishGrace)
 }
 
 // Behind reports whether the group of r would have expired with another maximum age.

@@ -28,7 +28,7 @@ type TrackInfo struct {
 	// Priority is set by the publisher; higher is more urgent. Relays pass it on.
 	Priority uint8
 	// MaxAge is how far behind the newest group, in media time, groups are kept. Zero keeps only
-	// the newest.
+	// the newest. A group that arrives as objects is also kept for that much real time.
 	MaxAge time.Duration
 	// Timescale is the number of timestamp units per second, 1 … 2^62-1.
 	Timescale uint64

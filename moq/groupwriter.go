@@ -266,6 +266,9 @@ func (w *GroupWriter) Err() error {
 // finishLocked records that no more frames will follow.
 func (g *Group) finishLocked() {
 	g.finished = true
+	if clock := g.track.clock; clock != nil {
+		g.endedAt = clock.Now()
+	}
 	for _, f := range g.writers {
 		f.open--
 	}

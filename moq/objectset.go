@@ -24,6 +24,7 @@ type objectSet struct {
 	memory     int64  // of the subgroups
 
 	joined  bool // it may lack its start
+	late    bool // it began after a group that is not below it had been removed
 	damaged bool // a subgroup was reset, or an object refused
 	closed  int  // subgroups that are complete, except those with only a status
 

@@ -61,7 +61,7 @@ func (w *TrackWriter) objectGroupLocked(sequence uint64, clock Clock) (*Group, e
 
 func (t *Track) newObjectGroupLocked(sequence uint64, clock Clock) *Group {
 	g := &Group{Sequence: sequence, track: t, arrivedAt: clock.Now()}
-	g.set = &objectSet{g: g, clock: clock, arrival: t.arrived}
+	g.set = &objectSet{g: g, clock: clock, arrival: t.arrived, late: sequence < t.start.gone}
 	return g
 }
 

@@ -25,6 +25,14 @@ func (g *Group) storage() *Group {
 	return g
 }
 
+// objectSet returns the set that g is merged from or a part of, or nil.
+func (g *Group) objectSet() *objectSet {
+	if g.sub != nil {
+		return g.sub.set
+	}
+	return g.set
+}
+
 // endedLocked reports whether a subgroup takes no more objects.
 func (g *Group) endedLocked() bool { return g.finished || g.sub.reset != nil }
 
@@ -128,6 +136,7 @@ func (s *objectSet) retire(sub *Group) {
 		s.open = slices.Delete(s.open, i, i+1)
 	}
 	s.active = s.clock.Now()
+	sub.endedAt = s.active
 	s.publish(sub)
 }
 

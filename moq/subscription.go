@@ -85,6 +85,8 @@ type Subscription struct {
 	skipped         Amount    // groups that expired, or were removed before their turn
 	below           time.Time // when the live edge was first seen below the start; see aheadLocked
 	err             error     // why it ended while the track continues
+
+	timeout func(first *Object) time.Duration // see SetTimeout; usually nil
 }
 
 // lock takes the track's mutex and the subscription's.

@@ -49,6 +49,7 @@ type Track struct {
 	orphan    bool // its broadcast has been removed, so nothing is kept
 
 	heldFrom map[uint64]int // holders from HoldFrom, by relay
+	clock    Clock          // nil until SetClock is called
 
 	lifetime    context.Context // nil until Lifetime is called, and after a restart
 	endLifetime context.CancelCauseFunc

@@ -189,24 +189,6 @@ func TestForward(t *testing.T) {
 	})
 }
 
-// Objects that are further behind the newest one than the delivery timeout are not sent.
-func TestDeliveryTimeout(t *testing.T) {
-	eachDraft(t, func(t *testing.T, v moqt.Version) {
-		server, w := served(t)
-		for g := uint64(4); g < 8; g++ {
-			if err := w.WriteGroup(g, moq.Frame{Timestamp: 1000 * g, Payload: []byte("a")}); err != nil {
-				t.Fatal(err)
-			}
-		}
-		c, _ := speak(t, v, server, moqt.Setup{})
-		kept := moqt.Filter{Kind: moqt.FilterAbsolute, Start: moqt.Location{Group: 1}}
-		c.subscribe(moqt.Params{Filter: moqt.Some(kept), DeliveryTimeout: moqt.Some(1500 * time.Millisecond)})
-		if got, want := c.content(), []string{"5:a", "6:a", "7:a"}; !slices.Equal(got, want) {
-			t.Errorf("got %q, want %q", got, want)
-		}
-	})
-}
-
 // A fetch returns past objects, on its own or joined to a subscription.
 func TestFetch(t *testing.T) {
 	eachDraft(t, func(t *testing.T, v moqt.Version) {

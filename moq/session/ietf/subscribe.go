@@ -6,7 +6,6 @@ import (
 	"errors"
 	"sync"
 	"sync/atomic"
-	"time"
 
 	"github.com/moqmesh/moqmesh/moq"
 	"github.com/moqmesh/moqmesh/moq/session/core"
@@ -90,9 +89,6 @@ func (u *subscription) run(asked context.Context, path string) {
 	egress.SubscriptionsOpened.Add(1)
 	defer egress.SubscriptionsClosed.Add(1)
 	defer u.s.peer.Viewed.Join(path, &egress.Broadcasts, &egress.BroadcastsClosed)()
-	if u.s.deliveryTimeout(u.v.Track()) < trackAge {
-		u.v.Update(u.options())
-	}
 	u.follow(asked)
 }
 
@@ -155,6 +151,7 @@ func (u *subscription) begin(ctx context.Context) error {
 		beginning, cancel := context.WithTimeout(ctx, ingress.Grace)
 		u.at = u.s.shown(placeAt(u.v.Joined(beginning)))
 		cancel()
+		u.applyTimeouts() // the publisher's are known now
 	} else {
 		u.at = u.s.shown(u.s.placeOf(t))
 		if err := u.deliver(b, key); err != nil {
@@ -204,6 +201,9 @@ func (u *subscription) deliver(b *moq.Broadcast, key moq.TrackKey) (err error) {
 	options := u.options()
 	options.Objects = u.s.takesObjects(b)
 	u.v, err = u.s.peer.Sender.Deliver(b, key, options, &u.out, true)
+	if err == nil {
+		u.applyTimeouts()
+	}
 	return err
 }
 
@@ -271,16 +271,8 @@ func (u *subscription) options() moq.SubscribeOptions {
 	o := moq.SubscribeOptions{Priority: 127, MaxAge: trackAge, Start: startOf(p.Filter.V, u.at, u.s.v)}
 	o.End, o.EndFrame = endOf(p.Filter.V)
 	o.Relay = u.s.relayOf(p)
-	if u.v != nil {
-		o.MaxAge = u.s.deliveryTimeout(u.v.Track())
-	}
 	if p.Priority.OK {
 		o.Priority = 255 - p.Priority.V
-	}
-	for _, timeout := range []moqt.Optional[time.Duration]{p.DeliveryTimeout, p.SubgroupDeliveryTimeout} {
-		if timeout.OK && timeout.V > 0 {
-			o.MaxAge = min(o.MaxAge, timeout.V)
-		}
 	}
 	return o
 }

@@ -75,6 +75,7 @@ func (u *subscription) update(asked context.Context, m moqt.RequestUpdate) bool 
 	merge(&p.DeliveryTimeout, m.Params.DeliveryTimeout)
 	merge(&p.SubgroupDeliveryTimeout, m.Params.SubgroupDeliveryTimeout)
 	merge(&p.Filter, m.Params.Filter)
+	u.applyTimeouts()
 	u.v.Update(u.options())
 	if next := m.Params.NewGroup; next.OK {
 		u.v.Track().RequestGroup(next.V)

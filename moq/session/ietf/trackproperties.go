@@ -129,15 +129,3 @@ func (s *Session) describeInParams(t *moq.Track, p *moqt.Params) (all bool) {
 	ps, ok := s.published(t)
 	return !ok || toParams(ps, p)
 }
-
-// deliveryTimeout returns the shorter of the publisher's delivery timeouts, or trackAge.
-func (s *Session) deliveryTimeout(t *moq.Track) time.Duration {
-	timeout := trackAge
-	ps, _ := s.published(t)
-	for _, id := range []uint64{moqt.PropertyDeliveryTimeout, moqt.PropertySubgroupDeliveryTimeout} {
-		if n, _ := properties.Number(ps, id, s.v); n > 0 {
-			timeout = min(timeout, millis(n))
-		}
-	}
-	return timeout
-}

@@ -59,6 +59,7 @@ func (u *upstream) subscribe(ctx context.Context, w *moq.TrackWriter, want moq.D
 	said := c.preferences(want)
 	c.in = ingress.NewIntake[*ingest](u.s.floor(said, want.Start))
 	defer c.waited()
+	w.Track().SetClock(ingress.Clock{}) // for the delivery timeouts of viewers on MoQ Transport
 	w.AwaitStart(u.s.v >= lite.V05)
 	c.id = u.s.register(c)
 	defer u.s.unregister(c)

@@ -69,6 +69,7 @@ type Delivery struct {
 	notices   atomic.Int32                         // open streams that report a missed subgroup
 	left      atomic.Bool                          // the peer has ended the subscription
 	flattened atomic.Bool                          // see Flattens
+	timed     atomic.Bool                          // it has a timeout, see SetTimeout
 	donec     chan struct{}                        // closed when the sender is done with it
 
 	opts     moq.SubscribeOptions // as applied to sub
@@ -132,6 +133,14 @@ func (d *Sender) Deliver(b *moq.Broadcast, key moq.TrackKey, opts moq.SubscribeO
 func (v *Delivery) Update(opts moq.SubscribeOptions) {
 	v.update.Store(&opts)
 	v.changed()
+}
+
+// SetTimeout is [moq.Subscription.SetTimeout]. It does not apply to a replay that is read from a position.
+func (v *Delivery) SetTimeout(clock moq.Clock, timeout func(first *moq.Object) time.Duration) {
+	if v.rewinder == nil {
+		v.timed.Store(timeout != nil)
+		v.sub.SetTimeout(clock, timeout)
+	}
 }
 
 // Leave ends the subscription on behalf of the peer.
