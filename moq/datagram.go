@@ -12,13 +12,16 @@ type datagrams struct {
 	count uint64 // total number added
 	first uint64 // that number when the ring was last empty
 	from  *feed  // that has brought the newest
+
+	origins []*CopyRules // the subscription that has brought each of ring
 }
 
 func (d *datagrams) add(g Datagram, from *feed) {
 	if len(d.ring) < maxDatagrams {
-		d.ring = append(d.ring, g)
+		d.ring, d.origins = append(d.ring, g), append(d.origins, from.subscription)
 	} else {
-		d.ring[(d.count-d.first)%maxDatagrams] = g
+		i := (d.count - d.first) % maxDatagrams
+		d.ring[i], d.origins[i] = g, from.subscription
 	}
 	d.count++
 	d.from = from
@@ -40,11 +43,16 @@ func (d *datagrams) after(n uint64) (g Datagram, seen uint64, ok bool) {
 
 // WriteDatagram publishes a datagram for current subscribers. Only the newest 64 are kept.
 func (w *TrackWriter) WriteDatagram(d Datagram) {
+	_ = w.writeDatagram(d) // the first copy stays
+}
+
+// writeDatagram returns an ErrMalformed for an object that differs from an earlier copy.
+func (w *TrackWriter) writeDatagram(d Datagram) error {
 	t := w.t
 	t.mu.Lock()
 	defer t.mu.Unlock()
 	if !t.judgeDatagramLocked(w.feed, d) {
-		return
+		return nil
 	}
 	if len(t.groups) == 0 { // datagrams are then all that shows a feed to work
 		t.feeds.catchUp(w.feed)
@@ -55,14 +63,18 @@ func (w *TrackWriter) WriteDatagram(d Datagram) {
 		t.classifyLocked(w.feed, d.Object, false)
 		t.request.begun(d.Sequence)
 		t.reported.raise(position{group: d.Sequence})
+		if err := t.checkDatagramLocked(w.feed.subscription, d); err != nil {
+			return err
+		}
 		if slices.ContainsFunc(t.datagrams.ring, d.sameObject) {
-			return
+			return nil
 		}
 	}
 	if t.err == nil && w.feed.state != feedSecond { // it can be further behind than the ring reaches
 		t.datagrams.add(d, w.feed)
 		t.notifyLocked()
 	}
+	return nil
 }
 
 func (d Datagram) sameObject(o Datagram) bool {
@@ -78,8 +90,7 @@ func (d Datagram) wholeGroup() bool {
 // that it becomes a frame and can be fetched. If the group is full, it is only passed on.
 func (w *TrackWriter) WriteObjectDatagram(d Datagram, clock Clock) error {
 	if d.wholeGroup() || d.Object.ID == 0 && d.Object.Status == StatusEndOfTrack {
-		w.WriteDatagram(d)
-		return nil
+		return w.writeDatagram(d)
 	}
 	t := w.t
 	defer t.cache.enforce()
@@ -94,10 +105,13 @@ func (w *TrackWriter) WriteObjectDatagram(d Datagram, clock Clock) error {
 	}
 	t.classifyLocked(w.feed, d.Object, false)
 	t.feeds.catchUp(w.feed) // no route repeats earlier datagrams
+	if err := t.checkDatagramLocked(w.feed.subscription, d); err != nil {
+		return err
+	}
 	if _, ok := g.set.find(d.Object.ID); ok {
 		return ErrDuplicate
 	}
-	if err := g.set.addDatagram(d); err != nil {
+	if err := g.set.addDatagram(d, w.feed.subscription); err != nil {
 		if w.feed.state == feedSecond {
 			return ErrDuplicate
 		}
@@ -111,7 +125,7 @@ func (w *TrackWriter) WriteObjectDatagram(d Datagram, clock Clock) error {
 	return nil
 }
 
-func (s *objectSet) addDatagram(d Datagram) error {
+func (s *objectSet) addDatagram(d Datagram, from *CopyRules) error {
 	size := uint64(len(d.Payload))
 	if err := s.reserve(size, d.Object); err != nil {
 		return err
@@ -119,7 +133,7 @@ func (s *objectSet) addDatagram(d Datagram) error {
 	if s.datagrams == nil {
 		s.datagrams = s.hiddenSequence()
 	}
-	if err := s.add(s.datagrams, d.Timestamp, size, *d.Object); err != nil {
+	if err := s.add(s.datagrams, from, d.Timestamp, size, *d.Object); err != nil {
 		return err
 	}
 	defer s.queue(s.datagrams)

@@ -111,11 +111,11 @@ func (w *GroupWriter) writeLocked(p []byte) error {
 	w.deliveredLocked()
 	data := g
 	if g.set != nil {
-		if w.stream.in == nil || w.stream.in.endedLocked() {
-			return nil
-		}
 		if err := w.checkCopyLocked(p); err != nil {
 			return err
+		}
+		if w.stream.in == nil || w.stream.in.endedLocked() {
+			return nil
 		}
 		data = w.stream.in.storage()
 	}

@@ -35,6 +35,7 @@ type objectSet struct {
 type objectRef struct {
 	id    uint64
 	in    *Group
+	from  *CopyRules // the subscription that has brought it; can be nil
 	frame int32
 	// The payload begins at this offset of that chunk, which can be its end.
 	chunk, offset int32
@@ -95,7 +96,7 @@ func (s *objectSet) reserve(size uint64, o *Object) error {
 }
 
 // add begins an object at the end of a subgroup.
-func (s *objectSet) add(sub *Group, timestamp, size uint64, o Object) error {
+func (s *objectSet) add(sub *Group, from *CopyRules, timestamp, size uint64, o Object) error {
 	inOrder := o.Status == StatusNormal && s.follows(&o, s.next)
 	switch {
 	case s.lead == sub && !inOrder:
@@ -112,7 +113,10 @@ func (s *objectSet) add(sub *Group, timestamp, size uint64, o Object) error {
 		s.list()
 	}
 	last := len(data.chunks) - 1
-	s.insert(objectRef{id: o.ID, in: sub, frame: int32(len(sub.objects)), chunk: int32(last), offset: int32(len(data.chunks[last]))})
+	s.insert(objectRef{
+		id: o.ID, in: sub, from: from,
+		frame: int32(len(sub.objects)), chunk: int32(last), offset: int32(len(data.chunks[last])),
+	})
 	sub.objects = append(sub.objects, o)
 	sub.noted += objectSlot + len(o.Properties)
 	s.observe(timestamp, &o)

@@ -13,6 +13,10 @@ type objectStream struct {
 	next uint64 // id after the last object
 	head Limit  // set if it fetches the start of the group, to the id after that
 	done bool
+
+	from     *CopyRules // the subscription that it belongs to; can be nil
+	first    objectRef  // a whole earlier copy of the current object; in is nil if there is none
+	differed bool       // see GroupWriter.Differed
 }
 
 // Subgroup starts a stream of objects, which are written with BeginObject. If another feed has started the subgroup, it is
@@ -21,7 +25,7 @@ func (w *TrackWriter) Subgroup(sequence uint64, h Subgroup, clock Clock) (*Group
 	t := w.t
 	t.mu.Lock()
 	defer t.mu.Unlock()
-	stream := &objectStream{Subgroup: h, next: h.First}
+	stream := &objectStream{Subgroup: h, next: h.First, from: w.feed.subscription}
 	if g := t.findLocked(sequence); g != nil && g.set == nil { // it began on a route that carries only frames
 		if h.ID != 0 || h.First != 0 && !h.Partial {
 			return nil, ErrMalformed
@@ -177,6 +181,9 @@ func (w *GroupWriter) beginObjectLocked(timestamp, size uint64, o Object) error 
 func (w *GroupWriter) locateLocked(o *Object, size uint64) (fresh bool, err error) {
 	s, stream := w.g.set, w.stream
 	ref, found := s.find(o.ID)
+	if err := w.checkHeaderLocked(o, size, ref, found); err != nil {
+		return false, err
+	}
 	if in := stream.in; in != nil && !in.endedLocked() && !in.sub.hidden && w.at == len(in.objects) {
 		if !found || ref.in.sub.hidden || ref.in.sub.ID != stream.ID || ref.in.sub.reset != nil {
 			return true, nil
@@ -195,9 +202,12 @@ func (w *GroupWriter) locateLocked(o *Object, size uint64) (fresh bool, err erro
 			w.attachLocked(prev.in, len(prev.in.objects))
 		}
 		return true, nil
+	case (o.Status == StatusDoesNotExist) != (ref.object().Status == StatusDoesNotExist): // it can cease to exist
+		stream.differed = true
+		w.attachLocked(nil, 0)
 	case uint64(ref.mark().size) != size || ref.in.sub.ID != stream.ID:
-		return false, w.conflictWith(ref.in)
-	case ref.in.finished && w.g.finished:
+		return false, stream.from.conflict(ref.from)
+	case ref.in.finished && w.g.finished && !stream.from.same(ref.from): // otherwise the copies are compared
 		stream.next = ref.in.objects[len(ref.in.objects)-1].ID + 1
 		w.deliveredLocked()
 		return false, ErrDuplicate
@@ -235,7 +245,7 @@ func (w *GroupWriter) addLocked(timestamp, size uint64, o Object) error {
 		err = w.openLocked(o.ID)
 	}
 	if err == nil {
-		err = s.add(w.stream.in, timestamp, size, o)
+		err = s.add(w.stream.in, w.stream.from, timestamp, size, o)
 	}
 	if err != nil {
 		s.refuse(err)
@@ -254,9 +264,6 @@ func (w *GroupWriter) openLocked(first uint64) error {
 	resumes := s.damaged && slices.ContainsFunc(s.subgroups, func(g *Group) bool { return g.sub.ID == h.ID && g.sub.First < first })
 	h.Partial, h.First = h.Partial || first > h.First || resumes, first
 	sub, err := s.openSubgroup(h)
-	if err == nil {
-		sub.sub.feed = w.feed
-	}
 	w.attachLocked(sub, 0)
 	return err
 }

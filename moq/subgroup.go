@@ -10,7 +10,6 @@ type subgroup struct {
 
 	// Guarded by Track.mu:
 	writers   int
-	feed      *feed // that has opened it
 	reset     error // why it ended early; its whole objects stay in the index
 	aborted   *feed // has given it up while another feed could still deliver it
 	overtaken bool  // see resetLater

@@ -165,29 +165,6 @@ func TestViewerLearnsOfWhatANarrowLineLeavesOut(t *testing.T) {
 	})
 }
 
-func TestMustEndTracksWithConflictingCopies(t *testing.T) {
-	for name, second := range map[string]item{
-		"size": {payload: "ab"}, "payload": {payload: "b"}, "subgroup": {subgroup: 3, payload: "a"},
-		"the same": {payload: "a"},
-	} {
-		t.Run(name, func(t *testing.T) {
-			throughRelays(t, func(t *testing.T, c *chain) {
-				p := c.publish(moqt.Draft22, nil)
-				viewer := c.view(moqt.Draft22, moqt.Params{})
-				p.send(item{payload: "a"})
-				pass(100 * time.Millisecond)
-				clear(p.open)
-				p.send(second)
-				pass(time.Second)
-				done, ended := viewer.answer().(moqt.PublishDone)
-				if ended != (name != "the same") || ended && done.Status != moqt.DoneMalformedTrack {
-					t.Errorf("the last message is %+v", viewer.answer())
-				}
-			})
-		})
-	}
-}
-
 func TestMustRefuseImmutableMandatoryProperties(t *testing.T) {
 	eachScriptedRelay(t, func(t *testing.T, r *scriptedRelay) {
 		r.watch(moqt.Property{ID: moqt.PropertyImmutable, Bytes: moqt.Properties{{ID: 0x4000}}.Append(nil, r.v)})

@@ -42,6 +42,7 @@ func (s *Session) takeSubgroup(in *incoming) error {
 	if w != nil && err == nil {
 		err = w.Close()
 	}
+	ingress.CountCopies(s.peer.Counters(), w, err)
 	err = p.judge(err)
 	cut := err != nil && !peering.IsViolation(err) && s.lost(err)
 	if w != nil && cut {

@@ -52,6 +52,8 @@ func (p *pull) take(ok moqt.SubscribeOK) error {
 		p.w.SetProperties(stored)
 		p.w.SetLargest(p.largest.V.Group, p.largest.V.Object, p.largest.OK)
 	}
+	relayed := p.s.peer.Access.Peer || p.s.peerSetup.Hop().OK
+	p.w.Subscribed(moq.CopyRules{Relayed: relayed, Immutable: properties.Immutable})
 	return p.w.SetInfo(info)
 }
 

@@ -49,6 +49,7 @@ func (in *ingest) subgroup() {
 	if w != nil && err == nil {
 		err = w.Close()
 	}
+	ingress.CountCopies(in.s.peer.Counters(), w, err)
 	sub.in.End(in, w != nil && err != nil && in.s.breakOff(w, err))
 	if err != nil {
 		ingress.CountRefusal(in.s.peer.Counters(), err)

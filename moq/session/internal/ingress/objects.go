@@ -119,6 +119,14 @@ func (c *objectCopy) take(b []byte) (rest []byte, err error) {
 // refusals are the errors for which we drop an object that no other stream has delivered.
 var refusals = []error{moq.ErrGroupTooLarge, moq.ErrFrameTooLarge, moq.ErrMalformed, moq.ErrTimestamp, moq.ErrExpired, moq.ErrEvicted, properties.ErrTooLarge}
 
+// CountCopies counts a stream that has brought a copy of an object with other fields. w can be nil. err is what the
+// stream has ended with, which is left to CountRefusal.
+func CountCopies(c *core.Counters, w *moq.GroupWriter, err error) {
+	if w != nil && w.Differed() && !errors.Is(err, moq.ErrMalformed) {
+		c.ObjectsRefused.Add(1)
+	}
+}
+
 // CountRefusal counts err, which can be nil, if it is one of those.
 func CountRefusal(c *core.Counters, err error) {
 	for _, refusal := range refusals {

@@ -131,6 +131,7 @@ func (s *restored) write(track *moq.TrackWriter, sequence uint64) {
 	if err != nil {
 		return
 	}
+	w.Fetched()
 	for _, p := range s.parts {
 		if p.Start {
 			err = w.BeginObject(p.Timestamp, p.Size, *p.Object)

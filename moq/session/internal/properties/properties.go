@@ -98,6 +98,17 @@ func Number(ps moqt.Properties, id uint64, v moqt.Version) (n uint64, ok bool) {
 	return n, ok
 }
 
+// Immutable returns the immutable ones among the stored properties of an object, as they were published.
+func Immutable(stored []byte) []byte {
+	r := moqt.ReadProperties(stored, Stored)
+	for p, ok := r.Next(); ok; p, ok = r.Next() {
+		if p.ID == moqt.PropertyImmutable {
+			return p.Bytes
+		}
+	}
+	return nil
+}
+
 // Mandatory returns a mandatory track property, which can also be among the immutable ones.
 func Mandatory(ps moqt.Properties, v moqt.Version) (id uint64, ok bool) {
 	if id, ok = ps.Mandatory(v); ok {
