@@ -6,12 +6,12 @@ import (
 	"slices"
 )
 
-// ErrConflict is an ErrMalformed: one subscription has brought two copies of an object that differ. MoQ Transport demands
-// that the track ends (draft 23, 7.1).
+// ErrConflict is an ErrMalformed: one subscription has brought two copies of an object that differ. MoQ Transport
+// demands that the track ends (draft 23, 7.1).
 var ErrConflict = fmt.Errorf("copies of an object differ: %w", ErrMalformed)
 
-// CopyRules say how to compare the copies of an object that one subscription brings. Copies from different subscriptions
-// never are an ErrConflict, since the publisher may have changed, or a route may have lost fields.
+// CopyRules say how to compare the copies of an object that one subscription brings. Copies from different
+// subscriptions never are an ErrConflict, since the publisher may have changed, or a route may have lost fields.
 type CopyRules struct {
 	// Relayed: the source is a relay, whose own routes may have lost a priority, properties or the form of a datagram.
 	Relayed bool

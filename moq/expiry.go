@@ -23,7 +23,7 @@ func (t *Track) expireLocked() {
 	}
 }
 
-// youngLocked reports whether g is a group of objects, or a part of one, that has changed less than the track's age ago.
+// youngLocked reports whether g is a group of objects, or a part of one, that changed within the track's age.
 // That age is real time in MoQ Transport, so timestamps alone must not end the groups of a burst.
 func (t *Track) youngLocked(g *Group) bool {
 	set := g.objectSet()

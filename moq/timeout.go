@@ -2,8 +2,8 @@ package moq
 
 import "time"
 
-// A delivery timeout of MoQ Transport counts real time at this process, where MaxAge counts media time. It runs from the
-// end of a group or subgroup, which no object of that comes after, and it is no part of the demand on the source.
+// A delivery timeout of MoQ Transport counts real time at this process, where MaxAge counts media time. It runs from
+// the end of a group or subgroup, so it is not early for any object. It is no part of the demand on the source.
 
 // SetClock makes the track note when its groups end. Those that have ended count as ending now. Only the first call
 // counts. Subgroups have the clock of their writer.
