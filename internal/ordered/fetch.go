@@ -72,6 +72,11 @@ func (r *Reader) runFetch(ctx context.Context, f *fetch, group uint64) {
 		}
 	}
 	g, err := r.download(ctx, f, group)
+	if r.opts.FetchExpired && g != nil && errors.Is(err, moq.ErrExpired) && f.group.Load() == nil {
+		// The relay may have answered from a copy that was still arriving, and has expired for its other readers.
+		g.Close()
+		g, err = r.download(ctx, f, group)
+	}
 	release()
 	if g != nil {
 		defer g.Close()

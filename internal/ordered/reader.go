@@ -53,9 +53,12 @@ type Options struct {
 	// FetchPriority is that of fetches, and FetchTimeout how long each may take; 0 = no limit.
 	FetchPriority uint8
 	FetchTimeout  time.Duration
-	// FetchExpired lets an ordered reader fetch a group that was reset as too old, which it may only have been for a
-	// relay's cache or its other readers. One that is too old for this reader, or for the track, is not fetched.
+	// FetchExpired fetches a group that was reset as too old, which it may only have been for a relay's cache or its
+	// other readers. An ordered reader does so after FetchAfter, unless the group is then too old for it or for the
+	// track, or it has delivered a frame of it.
 	FetchExpired bool
+	// Patient makes FetchExpired fetch at once, and also after a frame, at the risk of adding to congestion.
+	Patient bool
 	// Admit is called before each fetch, from another goroutine, and can wait or refuse; nil = all are admitted.
 	Admit func(context.Context) (release func(), err error)
 }
@@ -106,6 +109,7 @@ type Reader struct {
 
 	fetches  map[*source]*slot // those whose goroutine has not been told to end
 	fetchers sync.WaitGroup
+	dispute  dispute
 }
 
 func newReader(opts Options) *Reader {
@@ -194,6 +198,7 @@ func (r *Reader) poll(now time.Time) (item Item, ok bool, next time.Time, err er
 	}
 	r.collect(now)
 	over, failure := r.supply.take(now, r)
+	r.settleDispute()
 	if failure == nil {
 		r.startFetches(now)
 	}
@@ -244,11 +249,8 @@ func (r *Reader) read(now time.Time) (Item, bool) {
 			r.release(s.Source)
 			gone := errors.Is(err, moq.ErrExpired) || errors.Is(err, moq.ErrEvicted)
 			r.queue.Break(now, s, err, gone && !fetched || fetched && errors.Is(err, moq.ErrNotFound))
-			// Groups expire on a congested line, where a fetch would make those that wait expire as well.
-			// Nobody has those that are too old for the track, and asking for each would take a round trip.
-			expired := !fetched && !r.opts.Unordered && errors.Is(err, moq.ErrExpired)
-			if expired && (!r.opts.FetchExpired || r.supply.outdated(s.Source)) {
-				s.NeverFetch()
+			if !fetched && !r.opts.Unordered && errors.Is(err, moq.ErrExpired) {
+				r.resetAsExpired(now, s)
 			}
 		}
 	}

@@ -41,7 +41,7 @@ func (s *subscription) outdated(src *source) bool { return s.sub.Outdated(&src.c
 
 func (s *subscription) take(now time.Time, r *Reader) (over bool, err error) {
 	s.takeGroups(now, r)
-	s.noteSkipped(r)
+	s.noteSkipped(now, r)
 	if !r.opts.Prompt && (r.opts.Unordered || !r.queue.Begun()) {
 		s.noteStart(now, r)
 	}
@@ -73,15 +73,25 @@ func (s *subscription) takeGroups(now time.Time, r *Reader) {
 }
 
 // noteSkipped tells the queue of groups that have expired, or left the cache, before the reader came to them.
-func (s *subscription) noteSkipped(r *Reader) {
+func (s *subscription) noteSkipped(now time.Time, r *Reader) {
 	before := s.skipped
 	s.skipped = s.sub.Skipped()
 	if r.opts.Unordered && r.opts.Fetches > 0 { // they hold nothing up, and the publisher may still have them
 		return
 	}
-	if groups := s.skipped.Groups - before.Groups; groups > 0 && r.queue.Begun() {
-		r.queue.Skipped(groups, s.skipped.Frames > before.Frames)
+	groups := s.skipped.Groups - before.Groups
+	if groups == 0 || !r.queue.Begun() {
+		return
 	}
+	last, ok := r.queue.LowestHole()
+	if !ok {
+		return
+	}
+	// The count can be of any groups, such as old ones that a relay loads for others. So the hole has expired only if
+	// the track has its last group, and the subscription does not serve that.
+	expired := s.skipped.Frames > before.Frames && len(r.track.Sequences(last, last)) > 0
+	s.takeGroups(now, r) // it may have arrived just now
+	r.queue.Skipped(last, groups, expired)
 }
 
 // noteStart tells the queue which groups may still come below the lowest that has arrived.

@@ -37,8 +37,9 @@ type ReadOptions struct {
 	// when the subscription's MaxAge has passed. A group that was reset is awaited for at most a second.
 	Deadline time.Duration
 	// Fetch requests a group that was reset, or is a second late. Then a reader gets all that is younger than MaxAge,
-	// as long as the relay or the publisher has it. An ordered reader whose MaxAge is below [moq.CacheExpiry] does not
-	// request a group that was reset as too old, since that would add to the congestion.
+	// as long as the relay or the publisher has it. An ordered reader whose MaxAge is below [moq.CacheExpiry] avoids
+	// adding to congestion: it treats a group that was reset as too old like a late one, and does not request the rest
+	// of one of which it has yielded a frame.
 	Fetch bool
 	// MaxBytes is how much may wait behind a group before that is given up; 0 = 64 MiB.
 	MaxBytes int64
@@ -91,7 +92,8 @@ func (o ReadOptions) reader(wanted moq.SubscribeOptions) ordered.Options {
 	if o.Fetch {
 		opts.Fetches, opts.FetchAfter = fetchWindow, opts.Grace
 		opts.Retries, opts.RetryAfter = maxRefetches, refetchWait
-		opts.FetchExpired = wanted.MaxAge >= moq.CacheExpiry // such a reader would rather be late than lose a group
+		opts.FetchExpired = true
+		opts.Patient = wanted.MaxAge >= moq.CacheExpiry // such a reader would rather be late than lose frames
 	}
 	return opts
 }

@@ -61,6 +61,12 @@ func TestMessagesOutlastAnOutage(t *testing.T) {
 
 // A publisher resets a message that is too old for the relay's readers, just as one joins who still wants it.
 func TestMessageThatExpiresForAnotherReader(t *testing.T) {
+	for _, age := range []time.Duration{lasting, 10 * fleeting} {
+		t.Run(age.String(), func(t *testing.T) { messageExpiresForAnother(t, age) })
+	}
+}
+
+func messageExpiresForAnother(t *testing.T, wanted time.Duration) {
 	inSite(t, protocol.Finished, func(_ *testing.T, s *site) {
 		m, url := &messageRun{site: s}, s.relays[0].url
 		read := func(age time.Duration) {
@@ -78,7 +84,7 @@ func TestMessageThatExpiresForAnotherReader(t *testing.T) {
 		m.write(a, 1, 2<<20) // takes many round trips
 		m.write(a, 1, 0)
 		time.Sleep(fleeting)
-		read(lasting)
+		read(wanted)
 		time.Sleep(200 * time.Millisecond) // the publisher has not heard of that reader yet
 		m.write(a, 1, 0)
 		m.finish()

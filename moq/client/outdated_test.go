@@ -1,9 +1,14 @@
 package client_test
 
 import (
+	"fmt"
+	"net"
+	"sync/atomic"
 	"testing"
 	"time"
 
+	"github.com/moqmesh/moqmesh/internal/test/simlink"
+	"github.com/moqmesh/moqmesh/internal/test/testtool"
 	"github.com/moqmesh/moqmesh/moq/client"
 	"github.com/moqmesh/moqmesh/moq/wire/protocol"
 )
@@ -40,4 +45,57 @@ func TestMessagesThatExpireForTheTrack(t *testing.T) {
 		}
 		t.Error("the track has ended")
 	})
+}
+
+// A reader of live media on a line with half the bitrate stays near the live edge, and fetches little.
+func TestLiveReaderOnANarrowLine(t *testing.T) {
+	testtool.SlowWithRace(t)
+	const every, size, total, age = 100 * time.Millisecond, 10_000, 200, time.Second
+	for _, frames := range []int{1, 20} {
+		t.Run(fmt.Sprint(frames, " frames in a group"), func(t *testing.T) {
+			inSite(t, protocol.Finished, func(t *testing.T, s *site) {
+				url := s.relays[0].url
+				p, err := client.Publish(s.ctx, url, "live", s.options(client.Options{}))
+				if err != nil {
+					t.Fatal(err)
+				}
+				track, began := p.Track("v"), time.Now()
+				opts := s.options(client.Options{MaxAge: age})
+				narrow, dial := s.net.Host("10.0.2.1:1", simlink.Line{}), opts.DialConfig()
+				dial.Listen = func(string) (net.PacketConn, error) { return narrow, nil }
+				opts.Relays = nil
+				var got, delays atomic.Int64
+				s.clients.Go(func() {
+					for f, err := range client.Subscribe(s.ctx, url, "live", "v", opts.Over(dial)) {
+						if err == nil {
+							got.Add(1)
+							delays.Add(int64(time.Since(began) - time.Duration(f.Timestamp)*time.Microsecond))
+						}
+					}
+				})
+				time.Sleep(time.Second)
+				narrow.Set(simlink.Line{Rate: size * 10 / 2, Queue: size})
+				for range total / frames {
+					g, err := track.Group()
+					if err != nil {
+						t.Fatal(err)
+					}
+					for range frames {
+						if _, err := g.Write(make([]byte, size)); err != nil {
+							t.Fatal(err)
+						}
+						time.Sleep(every)
+					}
+					if err := g.Close(); err != nil {
+						t.Fatal(err)
+					}
+				}
+				mean := time.Duration(delays.Load() / max(got.Load(), 1))
+				fetches := s.relays[0].up.Load().counters.Egress.Fetches.Load()
+				if got.Load() < total/5 || mean > age*3/2 || fetches > total/4 {
+					t.Errorf("%d of %d frames came, after %v on average, with %d fetches", got.Load(), total, mean, fetches)
+				}
+			})
+		})
+	}
 }

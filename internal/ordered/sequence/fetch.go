@@ -15,6 +15,9 @@ func (q *Queue[T]) wantsFetch(s *Slot[T]) bool {
 // NeverFetch keeps a group that has broken off from being fetched.
 func (s *Slot[T]) NeverFetch() { s.refused = true }
 
+// FetchAt puts off the fetch of a group that has broken off.
+func (s *Slot[T]) FetchAt(at time.Time) { s.fetchAt = at }
+
 // Fetch returns a group that the caller has to fetch now, or nil and when to ask again; zero = only after an event.
 //
 // An unordered reader asks for the newest first, which the publisher is most likely to have. An ordered one asks for

@@ -177,18 +177,28 @@ func (q *Queue[T]) remember(gap Gap) {
 	q.passed = append(q.passed[max(len(q.passed)+1-maxHoles, 0):], gap)
 }
 
-// Skipped notes that the subscription has left out some groups, which must be in the lowest hole. expired: they were
-// too old, and will not come again.
-func (q *Queue[T]) Skipped(groups uint64, expired bool) {
+// LowestHole returns the last number of the lowest range that has not arrived.
+func (q *Queue[T]) LowestHole() (last uint64, ok bool) {
 	for _, s := range q.slots {
-		if s.state != absent || s.reason != Missing {
-			continue
+		if s.missing() {
+			return s.last, true
 		}
-		if expired && s.last-s.first < groups || q.numbering.sparse() {
-			s.judged, s.refused = true, true
-			s.wait, s.reason = 0, Expired
-		}
+	}
+	return 0, false
+}
+
+func (s *Slot[T]) missing() bool { return s.state == absent && s.reason == Missing }
+
+// Skipped notes that the subscription has left out some groups, which may be in the hole that ends with last. expired:
+// that group is one of them and was too old. A hole that would pass for unused numbers counts as expired in any case.
+func (q *Queue[T]) Skipped(last, groups uint64, expired bool) {
+	i, ok := q.find(last)
+	if !ok || !q.slots[i].missing() {
 		return
+	}
+	if s := q.slots[i]; expired && s.last-s.first < groups || q.numbering.sparse() && !s.judged {
+		s.judged, s.refused = true, true
+		s.wait, s.reason = 0, Expired
 	}
 }
 

@@ -253,7 +253,16 @@ func (q *Queue[T]) tooLate(group uint64) {
 }
 
 // saw counts a group. When that proves the publisher dense, an unordered reader wants the numbers that it had doubted.
+// An ordered one that fetches wants those that it has not passed yet, as soon as the doubt ends.
 func (q *Queue[T]) saw(now time.Time, adjacent bool) {
+	if adjacent && q.numbering.sparse() && !q.Policy.Unordered && q.Policy.Fetches > 0 {
+		for _, s := range q.slots {
+			if s.state == absent && s.reason == Unused {
+				s.judged, s.refused = false, false
+				s.wait, s.reason = q.Policy.Deadline, Missing
+			}
+		}
+	}
 	if !q.numbering.saw(adjacent) || !q.Policy.Unordered {
 		return
 	}
