@@ -116,8 +116,10 @@ export class Feed {
     }
   }
 
-  /** Resolves when the group begins to arrive, or does not. @param {number} sequence */
-  async #fetch(sequence) {
+  /** Resolves when the group begins to arrive, or does not.
+   * @param {number} sequence @param {boolean} [again] it was reset as too old before
+   * @returns {Promise<"found" | "failed" | "absent">} */
+  async #fetch(sequence, again = false) {
     const { broadcast, track, priority } = this.#target, unanswered = new AbortController();
     const timer = setTimeout(() => unanswered.abort(), FETCH_TIMEOUT);
     try {
@@ -126,6 +128,8 @@ export class Feed {
     } catch (err) {
       const { name, streamErrorCode } = /** @type {Error & { streamErrorCode?: number }} */ (err);
       if (this.#signal.aborted || (name !== "NotFoundError" && streamErrorCode !== EXPIRED)) return "failed";
+      // The relay may have answered from a copy that was still arriving, and has expired for its other readers.
+      if (streamErrorCode === EXPIRED && !again) return this.#fetch(sequence, true);
       this.#order.lose(sequence);
       return "absent";
     } finally {

@@ -6,8 +6,9 @@ import { calm } from "./clock.mjs";
 
 const MAX_AGE = 30_000;
 
-/** A session whose publisher has written so many messages; null = it has no publisher. */
-function sessionWith(messages) {
+/** A session whose publisher has written so many messages; null = it has no publisher. It sends group 1 only when that
+ * is fetched, if resets says how many fetches it first resets as too old. */
+function sessionWith(messages, resets) {
   let lose, end;
   const closed = new Promise((resolve) => { lose = resolve; });
   const ended = new Promise((resolve, reject) => { end = (error) => (error ? reject(error) : resolve()); });
@@ -28,13 +29,19 @@ function sessionWith(messages) {
       if (messages !== null) yield { name: "", live: true, publisher: "1" };
       await closed;
     },
+    async fetch(broadcast, track, sequence) {
+      if (resets-- > 0) throw Object.assign(new Error("expired"), { streamErrorCode: 0x34 });
+      return group(sequence);
+    },
     async subscribe(broadcast, track, { start }) {
       if (messages === null) throw new Error("unroutable");
       return {
         timescale: 1000,
         close() {},
         async *[Symbol.asyncIterator]() {
-          for (let sequence = start; sequence < messages; sequence++) yield group(sequence);
+          for (let sequence = start; sequence < messages; sequence++) {
+            if (sequence !== 1 || resets === undefined) yield group(sequence);
+          }
           await ended;
         },
       };
@@ -54,8 +61,8 @@ function read(t) {
     for await (const { group } of reader) learned.push(group);
     learned.push("end");
   })();
-  const attach = (messages) => {
-    const session = sessionWith(messages);
+  const attach = (messages, resets) => {
+    const session = sessionWith(messages, resets);
     reader.attach(session);
     return session;
   };
@@ -104,4 +111,16 @@ test("a track that has not begun, resumes in silence or ends has not broken off"
   }
   session.finish();
   await expect(2 * MAX_AGE, "end");
+});
+
+test("a fetch that is reset as too old is repeated", async (t) => {
+  const { attach, expect } = read(t);
+  attach(3, 1);
+  await expect(2000, 0, 1, 2);
+});
+
+test("a message is given up if that happens again", async (t) => {
+  const { attach, expect } = read(t);
+  attach(3, 2);
+  await expect(2000, 0, { groups: 1, newPublisher: false }, 2);
 });
