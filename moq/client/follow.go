@@ -48,6 +48,8 @@ type followed struct {
 	outage     outage
 	wentBack   bool // since the last frame, a subscription was ended with errSkipped
 	returns    int  // since the last frame, so many were ended by confirm
+	// former is where the reader was when it concluded without proof that the track is numbered anew; nil = it has not.
+	former *followed
 }
 
 const (
@@ -154,6 +156,10 @@ func (f *Follower) read(ctx context.Context, track string, opts moq.SubscribeOpt
 			p.continuity.ended(group)
 		}
 	}
+	var floor uint64 // while the numbers stay the same, earlier groups are behind the reader
+	if p.lost && p.same {
+		floor = p.resumeAt(f.Unordered)
+	}
 	resuming, began := !p.lost && len(p.groups) > 0, time.Now() // until the first frame
 	b, key, identified := f.broadcast, moq.TrackKey{Suffix: f.suffix, Name: track}, f.publisher != 0
 	giveUp := time.AfterFunc(moq.Unlimited, func() {
@@ -177,19 +183,21 @@ func (f *Follower) read(ctx context.Context, track string, opts moq.SubscribeOpt
 			p.lost, p.wentBack = false, true
 			return errSkipped
 		}
-		// Either the track is numbered anew, or the relay's newest group is an old one that it loads for another reader.
-		earlier := p.lost && p.same && v == fresh && frame.Group < p.newest
-		if earlier && (f.Fetch || f.Unordered) && p.returns < maxReturns {
-			if err := p.confirm(ctx, b, key, opts.Priority); err != nil {
-				p.returns++
-				return err
-			}
+		if !p.lost && frame.Group < floor {
+			return nil
+		}
+		confirm := func() error { return p.confirm(ctx, b, key, opts.Priority) }
+		if old, err := p.screen(frame, v, f.Unordered, confirm); old {
+			return err
 		}
 		p.outage.resume()
 		if v != repeated {
 			renumbered := p.lost && (!p.same || frame.Group <= p.newest && frame.Index == 0)
 			frame.Gap, p.wentBack = p.continuity.pass(frame, renumbered, f.Unordered), false
 			p.returns = 0
+			if p.lost && frame.Group <= p.newest {
+				floor = 0
+			}
 		}
 		p.pass(time.Now(), frame, v)
 		p.same = identified
@@ -213,6 +221,54 @@ func (f *Follower) read(ctx context.Context, track string, opts moq.SubscribeOpt
 		p.lose()
 	}
 	return err
+}
+
+// screen looks at a frame of the same publisher from before the reader's place. Either the track is numbered anew, or
+// the relay is behind: its newest group may be an old one that it loads for another reader. old: the frame must not be
+// handed on. Then err ends the subscription, unless a later frame has to decide.
+func (p *followed) screen(f Frame, v verdict, unordered bool, confirm func() error) (old bool, err error) {
+	if !p.same && v != repeated || v == foreign {
+		p.former = nil
+		return false, nil
+	}
+	if former := p.former; former != nil && v == fresh {
+		switch former.past.recall(f) {
+		case known:
+			former.past.add(p.past...)
+			p.place, p.continuity, p.former = former.place, former.continuity, nil
+			p.lost = false
+			return true, errBehind
+		case plausible:
+			return true, nil
+		case different:
+			p.former = nil
+		}
+	}
+	if !p.lost || !p.same || f.Group >= p.newest || unordered && v == repeated { // that group may be incomplete
+		return false, nil
+	}
+	switch m := p.past.recall(f); {
+	case m == known || v == repeated:
+		p.lost = false
+		return true, errBehind
+	case m == plausible:
+		return true, nil
+	case m == different:
+		return false, nil
+	}
+	if p.returns < maxReturns {
+		if err := confirm(); err != nil {
+			p.returns++
+			return true, err
+		}
+	}
+	former := &followed{place: p.place, continuity: p.continuity}
+	if p.former != nil { // the older place is the one to return to
+		former = p.former
+		former.past.add(p.past...)
+	}
+	p.former = former
+	return false, nil
 }
 
 // confirm fetches the newest group of a place that is in doubt. If that is unchanged, it ends the doubt and returns

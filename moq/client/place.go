@@ -14,6 +14,7 @@ const maxRemembered = 4096
 // place is how far a reader has got in a track, across subscriptions.
 type place struct {
 	groups map[uint64]progress // those that were handed on lately
+	past   history             // all that were handed on
 	sweep  int                 // number of groups at which old ones are forgotten
 	newest uint64              // the highest of them
 	at     time.Time           // of the last frame
@@ -57,6 +58,11 @@ func (p *place) start(first moq.Start, unordered bool) moq.Start {
 	case len(p.groups) == 0:
 		return first
 	}
+	return moq.Start{Kind: moq.StartAt, Group: p.resumeAt(unordered)}
+}
+
+// resumeAt returns the lowest group that the reader may need more of.
+func (p *place) resumeAt(unordered bool) uint64 {
 	from := p.newest
 	if unordered { // earlier groups may be incomplete
 		p.forget(p.at)
@@ -64,7 +70,7 @@ func (p *place) start(first moq.Start, unordered bool) moq.Start {
 			from = min(from, group)
 		}
 	}
-	return moq.Start{Kind: moq.StartAt, Group: from}
+	return from
 }
 
 // lose is called when the track may have other numbers from now on. The last group is still recognised, as a publisher
@@ -116,7 +122,7 @@ func (g progress) precedesLast(f Frame) bool {
 
 // pass records a frame that has arrived, and that is not foreign unless the place is lost.
 func (p *place) pass(now time.Time, f Frame, v verdict) {
-	if p.groups == nil || p.lost && v != repeated {
+	if p.groups == nil || p.lost && v != repeated && (!p.same || f.Group <= p.newest) {
 		*p = place{groups: make(map[uint64]progress)}
 	}
 	p.lost, p.stuck, p.earlier = false, 0, nil
@@ -130,6 +136,7 @@ func (p *place) pass(now time.Time, f Frame, v verdict) {
 	}
 	if g.last = markOf(f); f.Index == 0 {
 		g.first = g.last
+		p.past.add(landmark{group: f.Group, mark: g.first})
 	}
 	g.next, g.at = f.Index+1, now
 	p.groups[f.Group], p.newest, p.at = g, max(p.newest, f.Group), now
@@ -138,11 +145,16 @@ func (p *place) pass(now time.Time, f Frame, v verdict) {
 	}
 }
 
-// forget drops the groups that nothing can have overtaken any more.
+// forget drops the groups that nothing can have overtaken any more. Those above a recent one stay, since an unordered
+// reader that resumes gets them again.
 func (p *place) forget(now time.Time) {
-	maps.DeleteFunc(p.groups, func(group uint64, g progress) bool {
-		return group != p.newest && (now.Sub(g.at) > reorderWait || p.newest-group >= maxRemembered/2)
-	})
+	lowest := p.newest
+	for group, g := range p.groups {
+		if now.Sub(g.at) <= reorderWait && p.newest-group < maxRemembered/2 {
+			lowest = min(lowest, group)
+		}
+	}
+	maps.DeleteFunc(p.groups, func(group uint64, _ progress) bool { return group < lowest })
 	p.sweep = max(2*len(p.groups), 16)
 }
 
