@@ -4,7 +4,7 @@ import "time"
 
 // A group that is reset as too old may only have been so for a relay's cache or its other readers. Or the line is
 // congested, so that the reader has not seen the newest groups yet and underrates the age. Then a fetch would make the
-// groups that wait expire as well. Only time tells the two apart: on a congested line the group soon is too old here too.
+// groups that wait expire as well. Time tells the two apart: on a congested line the group is soon too old here too.
 
 // dispute is what an ordered reader knows of groups that were reset as too old.
 type dispute struct {

@@ -93,7 +93,7 @@ func TestLiveReaderOnANarrowLine(t *testing.T) {
 				mean := time.Duration(delays.Load() / max(got.Load(), 1))
 				fetches := s.relays[0].up.Load().counters.Egress.Fetches.Load()
 				if got.Load() < total/5 || mean > age*3/2 || fetches > total/4 {
-					t.Errorf("%d of %d frames came, after %v on average, with %d fetches", got.Load(), total, mean, fetches)
+					t.Errorf("%d of %d frames, %v late on average, %d fetches", got.Load(), total, mean, fetches)
 				}
 			})
 		})
