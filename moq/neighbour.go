@@ -19,7 +19,8 @@ type Neighbour struct {
 	pulls map[string]int      // how often it pulls each announced path from us; guarded by o.mu
 	left  bool                // its supplies are removed as their paths are settled; guarded by o.mu
 
-	admits func(path string) bool // see AdmitWith; nil = all paths
+	admits  func(path string) bool         // see AdmitWith; nil = all paths
+	onApart func(path string, untold bool) // see OnApart; guarded by o.mu
 
 	trusted atomic.Bool  // the peer belongs to the cluster
 	flows   atomic.Int64 // monitored broadcasts that are pulled from it
@@ -87,6 +88,7 @@ func (n *Neighbour) Relays() bool { return n.relay.Load() }
 func (n *Neighbour) learn(now time.Time, path string, s supply, r route.Route) {
 	s.peer, s.from = n.id, n
 	s.surcharged = max(r.Warm, r.Cold) >= route.SurchargeFull
+	s.shared = len(r.Hops) > 0 && route.IsShared(r.Hops[0])
 	s.foreign = r.Metrics == nil || r.Metrics.Partial
 	n.o.update(now, func(now time.Time) []route.Change {
 		known := n.o.names[path]

@@ -64,9 +64,10 @@ type name struct {
 	second   supply     // that feeds b as well; zero = none
 	switched *Switch    // the last one; nil: none
 
-	several   bool              // it is shared, and has more than one publisher
-	extended  map[Source]Source // its sources, by those of the prefixes that they were made of
-	published bool              // it is the path of a publication that has a route
+	several     bool              // it is shared, and has more than one publisher
+	onlyForeign bool              // it is shared, and all its publishers are behind [route.Foreign] relays
+	extended    map[Source]Source // its sources, by those of the prefixes that they were made of
+	published   bool              // it is the path of a publication that has a route
 }
 
 // supply is what a connection offers under a path: a source, or for this process a broadcast.
@@ -78,6 +79,7 @@ type supply struct {
 
 	surcharged bool // the price tells of trouble before the neighbour
 	foreign    bool // the route has crossed a link without our metrics
+	shared     bool // the route leads to a shared namespace
 }
 
 func (n *name) supply(p route.Peer) (s supply, ok bool) {
@@ -179,7 +181,7 @@ func (o *Origin) settleLocked(path string) {
 	} else if n != nil {
 		serving, b, pending := n.serving, n.b, len(o.moves)
 		o.serveLocked(path, n)
-		o.shareLocked(path, pending)
+		o.reportApartLocked(path, n, o.shareLocked(path, pending))
 		o.secondLocked(path, n, serving != n.serving || b != n.b)
 		o.forgetLocked(path, n)
 	}
@@ -219,7 +221,7 @@ func (o *Origin) serveLocked(path string, n *name) {
 	case s.own != nil:
 		o.replaceLocked(n, s.own)
 		o.carryLocked(path, s.own)
-	case n.b != nil && n.b.moves && o.continuesLocked(path, n, best.Publisher()):
+	case n.b != nil && n.b.moves && o.continuesLocked(path, n, best):
 		b, now := n.b, o.now
 		o.moves = append(o.moves, func() { b.reroute(s.source, now) })
 	default:

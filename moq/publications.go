@@ -23,10 +23,16 @@ type publication struct {
 
 // SharedID returns the first hop for the route of a session that joins a namespace: that of the publishers who are
 // there, or else one made of a random number.
-func (o *Origin) SharedID(path string, random uint64) uint64 {
+func (o *Origin) SharedID(path string, random uint64) uint64 { return o.sharedID(path, random, false) }
+
+// ForeignID is SharedID for a link to a [route.Foreign] relay. It does not take the id of another such link, which may
+// lead to another publisher.
+func (o *Origin) ForeignID(path string, random uint64) uint64 { return o.sharedID(path, random, true) }
+
+func (o *Origin) sharedID(path string, random uint64, foreign bool) uint64 {
 	o.mu.Lock()
 	defer o.mu.Unlock()
-	if n := o.names[path]; n != nil && route.IsShared(n.from) {
+	if n := o.names[path]; n != nil && route.IsShared(n.from) && !(foreign && n.onlyForeign) {
 		if _, here := n.supply(n.serving); here {
 			return n.from
 		}
@@ -77,18 +83,20 @@ func (o *Origin) settlePublicationLocked(path string, p route.Publication, n *na
 	}
 }
 
-// continuesLocked reports whether a route from a publisher leads to the broadcast of n. Sessions that begin to share a
-// namespace at the same time can have different ids.
-func (o *Origin) continuesLocked(path string, n *name, publisher uint64) bool {
-	return n.from == publisher || route.IsShared(n.from) && route.IsShared(publisher) && len(o.publications[path]) > 0
+// continuesLocked reports whether a route leads to the broadcast of n. Sessions that begin to share a namespace at the
+// same time can have different ids.
+func (o *Origin) continuesLocked(path string, n *name, c route.Choice) bool {
+	joins := len(o.publications[path]) > 0 && !(n.onlyForeign && c.FirstRelay() == route.Foreign)
+	return n.from == c.Publisher() || route.IsShared(n.from) && route.IsShared(c.Publisher()) && joins
 }
 
 // shareLocked tells the broadcast at a path who its publishers are, if it is shared. That happens before the pending
 // move at an index, so that a newcomer who becomes the serving route does not take tracks away from the others.
-func (o *Origin) shareLocked(path string, before int) {
+// It returns them.
+func (o *Origin) shareLocked(path string, before int) []publisher {
 	n := o.names[path]
 	if n == nil || n.b == nil || !n.b.moves || !route.IsShared(n.from) {
-		return
+		return nil
 	}
 	best, _ := o.table.Serving(path)
 	nearest := publisher{peer: best.Peer, relay: cmp.Or(best.FirstRelay(), o.id), local: best.FirstRelay() == 0}
@@ -96,9 +104,10 @@ func (o *Origin) shareLocked(path string, before int) {
 		nearest.source = s.source
 	}
 	b, list := n.b, o.publishersLocked(path, n, nearest)
-	n.several = len(list) > 1
+	n.several, n.onlyForeign = len(list) > 1, len(list) == 1 && list[0].relay == route.Foreign
 	b.nearest.Store(nearest.relay)
 	o.moves = slices.Insert(o.moves, before, func() { b.share(list) })
+	return list
 }
 
 // extensible is a source that can provide the namespaces below its own. Below is called with Origin.mu held.
@@ -138,14 +147,17 @@ func (o *Origin) publishersLocked(path string, n *name, nearest publisher) (list
 	index := make(map[publisherID]int)
 	for _, p := range o.publicationsLocked(path, n) {
 		next := publisher{source: p.source, peer: p.peer, relay: p.Relay, local: p.Relay == o.id}
-		if next.id() == nearest.id() && nearest.source != nil {
-			next.source = nearest.source
-		}
 		i, listed := index[next.id()]
 		if !listed {
+			if next.id() == nearest.id() && nearest.source != nil {
+				next.source = nearest.source
+			}
 			next.tracks = make(map[string]uint64)
 			i, list = len(list), append(list, next)
 			index[next.id()] = i
+		}
+		if foreignLink(p.source) != 0 && foreignLink(list[i].source) == 0 {
+			list[i].source = p.source // only then is it known which requests must not go there
 		}
 		if p.OneTrack {
 			list[i].tracks[p.Track] = max(list[i].tracks[p.Track], p.Serial)
@@ -164,5 +176,5 @@ func (o *Origin) publishersLocked(path string, n *name, nearest publisher) (list
 // sharedWith reports whether the broadcast of n can serve a reader although its serving route leads back to that
 // reader.
 func (n *name) sharedWith(r Reader) bool {
-	return route.IsShared(n.from) && !r.Upstream && (r.Itself || r.Publications && n.several)
+	return route.IsShared(n.from) && !r.Upstream && (r.Itself || (r.Publications || r.Foreign) && n.several)
 }

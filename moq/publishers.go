@@ -5,6 +5,7 @@ import (
 	"context"
 	"errors"
 	"maps"
+	"math"
 	"slices"
 
 	"github.com/moqmesh/moqmesh/internal/route"
@@ -15,7 +16,8 @@ import (
 //
 // A relay that pulls such a track names the relay whose publishers it wants. That request opens only the feed towards
 // those, and ends when that feed does. So two relays that pull from each other neither wait for each other nor keep
-// each other's track alive.
+// each other's track alive. A relay of another implementation names none, so its requests are for all publishers but
+// itself.
 
 // publisher is a session at this relay, or all those at another one.
 type publisher struct {
@@ -55,6 +57,29 @@ type feeder struct {
 	source Source
 	relay  uint64
 }
+
+// foreign is a source that may be a link to a [route.Foreign] relay. ForeignLink identifies that link, or returns 0.
+// It is called with locks held.
+type foreign interface {
+	ForeignLink() uint64
+}
+
+func foreignLink(s Source) uint64 {
+	if f, ok := s.(foreign); ok {
+		return f.ForeignLink()
+	}
+	return 0
+}
+
+// serves reports whether a request is for the publisher. See [SubscribeOptions.Relay].
+func (id feeder) serves(relay uint64) bool {
+	if link, ok := route.Excluded(relay); ok {
+		return foreignLink(id.source) != link
+	}
+	return relay == 0 || relay == id.relay
+}
+
+func (f *feed) feeder() feeder { return feeder{f.source, f.relay} }
 
 // departure is how a feed has ended.
 type departure struct {
@@ -135,7 +160,7 @@ func (t *Track) gatherLocked(some []publisher, before map[publisherID]publisher)
 		id := feeder{p.source, p.relay}
 		present, rerouted := s.follow(p, since)
 		gone, tried := s.departed[id]
-		if present || tried && since <= gone.since || !t.wantsLocked(p.relay) {
+		if present || tried && since <= gone.since || !t.wantsLocked(id) {
 			continue
 		}
 		moved := !p.local && (rerouted || s.hadFeedFrom(p.relay))
@@ -209,17 +234,17 @@ func (s *feedSet) endRerouted(f *feed) {
 	}
 }
 
-// wantsLocked reports whether anybody wants the track from the publishers at a relay.
-func (t *Track) wantsLocked(relay uint64) bool {
+// wantsLocked reports whether anybody wants the track from a publisher.
+func (t *Track) wantsLocked(from feeder) bool {
 	fromAnyone := t.holders + t.feeding
-	for id, n := range t.heldFrom {
-		if id == relay {
+	for relay, n := range t.heldFrom {
+		if from.serves(relay) {
 			return true
 		}
 		fromAnyone -= n
 	}
 	for o, n := range t.options {
-		if o.Relay == 0 || o.Relay == relay {
+		if from.serves(o.Relay) {
 			return true
 		}
 		fromAnyone -= n
@@ -234,7 +259,7 @@ func (s *feedSet) prune() {
 		return
 	}
 	for _, f := range s.all() {
-		if !f.local && len(s.parallel) > 0 && !s.t.wantsLocked(f.relay) {
+		if !f.local && len(s.parallel) > 0 && !s.t.wantsLocked(f.feeder()) {
 			s.remove(f)
 		}
 	}
@@ -265,7 +290,7 @@ func (w *TrackWriter) depart(err error, lost bool) bool {
 		t.endReason = f.endReason
 	}
 	gone := departure{err: err, since: f.offered, answered: f.answered, lost: lost}
-	s.departed[feeder{f.source, f.relay}] = gone
+	s.departed[f.feeder()] = gone
 	if gone.weight() >= s.outcome.weight() {
 		s.outcome = gone
 	}
@@ -383,7 +408,7 @@ func (t *Track) InfoFrom(ctx context.Context, relay uint64) (TrackInfo, error) {
 			return t.answeredLocked() || refused != nil && !errors.Is(refused, ErrClosed) // a lost route can be replaced
 		}
 		refused = nil
-		answered := func(f *feed) bool { return f.relay == relay && f.answered }
+		answered := func(f *feed) bool { return f.feeder().serves(relay) && f.answered }
 		settled := !t.feeds.shared || t.complete || t.err != nil || slices.ContainsFunc(t.feeds.all(), answered)
 		return settled && t.answeredLocked()
 	})
@@ -407,7 +432,10 @@ func (t *Track) AwaitDeparture(ctx context.Context, relay uint64) (ok bool, reas
 
 // leftLocked reports whether the track continues without a feed from a relay.
 func (t *Track) leftLocked(relay uint64) bool {
-	from := func(f *feed) bool { return f.relay == relay }
+	if _, ok := route.Excluded(relay); ok && t.feeds.empty() { // it waits for another route like any viewer
+		return false
+	}
+	from := func(f *feed) bool { return f.feeder().serves(relay) }
 	return t.feeds.shared && t.err == nil && !t.complete && !slices.ContainsFunc(t.feeds.all(), from)
 }
 
@@ -415,7 +443,7 @@ func (t *Track) leftLocked(relay uint64) bool {
 func (t *Track) reasonLocked(relay uint64) error {
 	var last departure
 	for id, gone := range t.feeds.departed {
-		if id.relay == relay && gone.weight() > last.weight() {
+		if id.serves(relay) && gone.weight() > last.weight() {
 			last = gone
 		}
 	}
@@ -426,15 +454,18 @@ func (t *Track) reasonLocked(relay uint64) error {
 }
 
 // sharedSupplyLocked returns the source to fetch groups of a track with several publishers from, or nil. A relay
-// prefers its own publishers and then the lowest hop id, so that a fetch never comes back to it.
+// prefers its own publishers, then the lowest hop id, and then foreign relays, so that a fetch never comes back to it.
 func (t *Track) sharedSupplyLocked() Source {
 	feeds := slices.DeleteFunc(t.feeds.all(), func(f *feed) bool { return !f.answered })
 	if len(feeds) == 0 {
 		return nil
 	}
 	rank := func(f *feed) uint64 {
-		if f.local {
+		switch {
+		case f.local:
 			return 0
+		case f.relay == route.Foreign:
+			return math.MaxUint64
 		}
 		return f.relay
 	}

@@ -4,6 +4,8 @@ import (
 	"context"
 	"iter"
 	"slices"
+
+	"github.com/moqmesh/moqmesh/internal/route"
 )
 
 // HoldLive is Hold for a track that this process publishes or receives now. For any other it returns nil, and does not
@@ -20,7 +22,8 @@ func (b *Broadcast) HoldLive(key TrackKey, relay uint64) *Track {
 	defer t.mu.Unlock()
 	received := t.answeredLocked() && t.err == nil && !t.complete && (len(t.groups) > 0 || t.readersLocked() > 0)
 	if relay != 0 && t.feeds.shared {
-		here := func(f *feed) bool { return f.local && f.answered && f.relay == relay }
+		_, anywhere := route.Excluded(relay)
+		here := func(f *feed) bool { return (f.local || anywhere) && f.answered && f.feeder().serves(relay) }
 		received = received && slices.ContainsFunc(t.feeds.all(), here)
 	}
 	if b.sourced && !received {
@@ -43,7 +46,7 @@ func (b *Broadcast) Sources(key TrackKey, relay uint64) iter.Seq2[Source, uint64
 	if len(list) > 1 {
 		list = slices.DeleteFunc(list, func(p publisher) bool {
 			_, offered := p.offers(key)
-			return !offered || relay != 0 && p.relay != relay
+			return !offered || !feeder{p.source, p.relay}.serves(relay)
 		})
 	} else if list = nil; first != nil {
 		list = append(list, publisher{source: first})
@@ -59,6 +62,9 @@ func (b *Broadcast) Sources(key TrackKey, relay uint64) iter.Seq2[Source, uint64
 		}
 	}
 }
+
+// IsShared reports whether the broadcast is a namespace that any number of publishers can share.
+func (b *Broadcast) IsShared() bool { return route.IsShared(b.publisher.Load()) }
 
 // WatchPublisher returns a function that reports whether the broadcast has ended or got another publisher since this
 // call. For a shared namespace that includes the restart of a track at any relay.

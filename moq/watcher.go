@@ -233,7 +233,7 @@ func (o *Origin) offerLocked(path string, r Reader) *report {
 		return nil
 	}
 	offered := &report{route: c}
-	if n := o.names[path]; n != nil && o.continuesLocked(path, n, c.Publisher()) {
+	if n := o.names[path]; n != nil && o.continuesLocked(path, n, c) {
 		offered.b = n.b
 	}
 	return offered

@@ -31,6 +31,20 @@ func (c Choice) FirstRelay() uint64 {
 	return c.Hops[2] // after the shared id and a 0
 }
 
+// Foreign is the hop id of all relays of other implementations that have none. Nothing tells whether two links lead to
+// the same such relay, or whether one only repeats what it was told. As one relay they are asked for a track once.
+const Foreign = sharedMark<<sharedBits - 1
+
+// allBut is above all hop ids.
+const allBut = 1 << 63
+
+// AllBut takes the place of a relay's hop id in a request that came over a link to a [Foreign] relay. It stands for all
+// publishers that are not behind that link, and is never sent.
+func AllBut(link uint64) uint64 { return allBut | link }
+
+// Excluded is the inverse of AllBut. ok is false for a hop id.
+func Excluded(relay uint64) (link uint64, ok bool) { return relay &^ allBut, relay&allBut != 0 }
+
 // Publication says that a session at some relay publishes a shared namespace, or one track of it. Relays announce it to
 // each other under a name of its own, so that each has a route to every publisher and not only to the nearest.
 type Publication struct {

@@ -5,6 +5,7 @@ import (
 	"context"
 	"crypto/tls"
 	"fmt"
+	"log/slog"
 	"net"
 	"slices"
 	"sync"
@@ -30,6 +31,7 @@ type chain struct {
 	relays    []*side
 	histories []*history // the publishers that answer FETCH
 	scheme    string     // of new connections
+	log       transcript // of all relays
 }
 
 var (
@@ -60,6 +62,7 @@ func (c *chain) addRelay() *side {
 	s := newSide(c.t, uint64(10+len(c.relays)))
 	s.conf.Setup.Metrics, s.conf.Setup.Objects = true, true
 	s.conf.Tracks, s.conf.Ranges = true, true
+	s.conf.Log = slog.New(slog.NewTextHandler(&c.log, nil))
 	c.relays = append(c.relays, s)
 	return s
 }

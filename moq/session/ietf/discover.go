@@ -191,7 +191,7 @@ func (s *Session) joinOrigin() {
 	s.pace = peering.AnnouncePace(s.peer.Limits.Announcements, &s.peer.Admitted.Ingress.AnnouncesLate)
 	k := &s.learnt
 	k.mu.Lock()
-	k.n, k.names = s.peer.Join(cost), make(map[string]*learntName)
+	k.n, k.names = s.peer.Join(cost, s.routesTracks), make(map[string]*learntName)
 	k.sources = make(map[string]*sharedSource)
 	k.mu.Unlock()
 	for _, path := range k.assumed {
@@ -228,7 +228,7 @@ func (s *Session) learn(ns moqt.TrackNamespace, r moqt.Route, again bool) error 
 		}
 		name = &learntName{source: s.takeSourceLocked(namespace), release: release}
 		if s.shares() {
-			name.sharedID = s.peer.Access.Origin.SharedID(s.peer.Path(path), core.RandomID())
+			name.sharedID = s.sharedID(path)
 		}
 		k.names[path] = name
 		s.peer.Admitted.Ingress.AnnouncesStarted.Add(1)
@@ -238,7 +238,7 @@ func (s *Session) learn(ns moqt.TrackNamespace, r moqt.Route, again bool) error 
 	}
 	announced := s.peer.Route(route.Route{Hops: slices.Clone(r.HopPath), Warm: r.Cost, Cold: r.Cost}, r.Metrics)
 	if name.sharedID != 0 {
-		announced = sharedRoute(name.sharedID)
+		announced = s.sharedRoute(name.sharedID)
 	}
 	if p, ok := route.ParsePublication(s.peer.Path(path)); ok && namespace != path {
 		k.n.AnnouncePublication(time.Now(), p, name.source, announced)

@@ -31,7 +31,7 @@ func nameable(path string) bool {
 // reader identifies the peer when it looks up routes.
 func (s *Session) reader() moq.Reader {
 	r := s.peer.Reader(s.peerSetup.Hop().V, s.allowed)
-	r.Itself, r.Publications = s.shares(), s.routesTracks()
+	r.Itself, r.Foreign, r.Publications = s.shares() && !s.foreign(), s.foreign(), s.routesTracks()
 	return r
 }
 

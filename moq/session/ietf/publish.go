@@ -105,12 +105,11 @@ func (s *Session) ownPath() []uint64 {
 
 // holdOffered opens a track at the peer, if the peer is a source of its broadcast.
 func (s *Session) holdOffered(path, name string) (drop func(), err error) {
-	origin := s.peer.Access.Origin
-	b, suffix, err := origin.Find(s.peer.Path(path), moq.Reader{})
+	b, suffix, err := s.peer.Access.Origin.Find(s.peer.Path(path), moq.Reader{})
 	if err != nil || suffix != "" {
 		return nil, errUninterested
 	}
-	_, drop, err = b.HoldFrom(moq.TrackKey{Name: name}, origin.ID()) // publishers at other relays are left to viewers
+	_, drop, err = b.HoldFrom(moq.TrackKey{Name: name}, s.publishersAt()) // publishers at other relays are left to viewers
 	return drop, err
 }
 

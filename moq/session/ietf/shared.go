@@ -14,9 +14,43 @@ import (
 
 // shares reports whether the peer's namespaces are open to other publishers, as the drafts have it. To a peer that
 // knows hop ids or prices, or speaks moq-lite too, a namespace is a broadcast with one publisher.
-func (s *Session) shares() bool {
-	plain := !s.peerSetup.Hop().OK && !s.peerSetup.RelayCost.OK && !s.quirks().contiguous
-	return plain && s.peer.Config.Server && !s.peer.Access.Peer
+func (s *Session) shares() bool { return s.plain() && !s.linked() || s.foreign() }
+
+// plain reports whether the peer knows nothing beyond the drafts.
+func (s *Session) plain() bool {
+	return !s.peerSetup.Hop().OK && !s.peerSetup.RelayCost.OK && !s.quirks().contiguous
+}
+
+// linked reports whether the peer is a server or belongs to our cluster.
+func (s *Session) linked() bool { return !s.peer.Config.Server || s.peer.Access.Peer }
+
+// foreign reports whether we are a relay, and the peer is a [route.Foreign] one.
+func (s *Session) foreign() bool {
+	return s.peer.Config.Tracks && s.linked() && s.plain() && s.peerSetup.Implementation != implementation
+}
+
+// ForeignLink identifies the session if the peer is a [route.Foreign] relay, and is 0 otherwise.
+func (u *upstream) ForeignLink() uint64 {
+	if !u.s.foreign() {
+		return 0
+	}
+	return u.s.peer.Config.AssignedID
+}
+
+// publishersAt returns the hop id of the relay at which the peer's publications are.
+func (s *Session) publishersAt() uint64 {
+	if s.foreign() {
+		return route.Foreign
+	}
+	return s.peer.Access.Origin.ID()
+}
+
+// sharedID returns the first hop for a namespace that the peer begins to share.
+func (s *Session) sharedID(path string) uint64 {
+	if s.foreign() {
+		return s.peer.Access.Origin.ForeignID(s.peer.Path(path), core.RandomID())
+	}
+	return s.peer.Access.Origin.SharedID(s.peer.Path(path), core.RandomID())
 }
 
 // routesTracks reports whether both sides are relays that tell each other who publishes a shared namespace.
@@ -32,8 +66,11 @@ func (s *Session) namespaceOf(path string) string {
 
 // relayOf returns whose publishers a request of the peer is for, see [moq.SubscribeOptions.Relay].
 func (s *Session) relayOf(p moqt.Params) uint64 {
-	if s.routesTracks() {
-		return p.Relay
+	switch {
+	case s.routesTracks():
+		return min(p.Relay, wire.MaxVarint)
+	case s.foreign():
+		return route.AllBut(s.peer.Config.AssignedID)
 	}
 	return 0
 }
@@ -52,7 +89,12 @@ func (s *Session) restarted(reason string) bool { return s.routesTracks() && rea
 const restartedReason = "track restarted"
 
 // sharedRoute returns the route of a namespace that the peer shares.
-func sharedRoute(id uint64) route.Route { return route.Route{Hops: []uint64{id, 0}} }
+func (s *Session) sharedRoute(id uint64) route.Route {
+	if s.foreign() {
+		return route.Route{Hops: []uint64{id, 0, route.Foreign}}
+	}
+	return route.Route{Hops: []uint64{id, 0}}
+}
 
 // Below returns the source for a namespace below that of u.
 func (u *upstream) Below(suffix string) moq.Source {
@@ -81,7 +123,7 @@ func nextSerial() uint64 {
 // announcePublication tells all relays that the peer publishes a namespace that we have learnt, or one track of it,
 // until withdraw is called. The caller sets OneTrack and Track.
 func (s *Session) announcePublication(path string, p route.Publication) (withdraw func()) {
-	p.Namespace, p.Relay, p.Serial = s.peer.Path(path), s.peer.Access.Origin.ID(), nextSerial()
+	p.Namespace, p.Relay, p.Serial = s.peer.Path(path), s.publishersAt(), nextSerial()
 	if !s.shares() || p.OneTrack && s.pace.Await(s.peer.Conn.Context()) != nil {
 		return func() {}
 	}
@@ -103,5 +145,5 @@ func (s *Session) takeOver(path string) {
 		return
 	}
 	name.sharedID, name.tookOver = route.SharedID(core.RandomID()), true
-	k.n.Announce(time.Now(), s.peer.Path(path), name.source, sharedRoute(name.sharedID))
+	k.n.Announce(time.Now(), s.peer.Path(path), name.source, s.sharedRoute(name.sharedID))
 }

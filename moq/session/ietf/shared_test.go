@@ -392,7 +392,8 @@ func TestLoopOfRelaysEnds(t *testing.T) {
 	}
 }
 
-// tryMeshes tries one mesh with links over moq-lite, over MoQ Transport, and over both.
+// tryMeshes tries one mesh with links over moq-lite, over MoQ Transport, and over both. In the last, the first
+// publisher of one track is behind a foreign relay.
 func tryMeshes(t *testing.T, seed uint64) {
 	for name, links := range map[string][]string{
 		"moq-lite":      {defaultLink},
@@ -400,12 +401,12 @@ func tryMeshes(t *testing.T, seed uint64) {
 		"both":          {defaultLink, draftLink},
 	} {
 		t.Run(fmt.Sprintf("%d over %s", seed, name), func(t *testing.T) {
-			synctest.Test(t, func(t *testing.T) { tryMesh(t, seed, links) })
+			synctest.Test(t, func(t *testing.T) { tryMesh(t, seed, links, name == "both") })
 		})
 	}
 }
 
-func tryMesh(t *testing.T, seed uint64, links []string) {
+func tryMesh(t *testing.T, seed uint64, links []string, foreign bool) {
 	random, protocols := rand.New(rand.NewPCG(seed, 4)), rand.New(rand.NewPCG(seed, 5))
 	link := func() string { return pick(protocols, links...) }
 	r := rowOver(t, link(), link())
@@ -421,7 +422,14 @@ func tryMesh(t *testing.T, seed uint64, links []string) {
 	names := []string{"a", "b", "c"}
 	publishers, viewers := make([]*sender, len(names)), make([][]*receiver, len(names))
 	for i, name := range names {
-		publishers[i] = r.offerAt(pick(random, r.relays...), r.v, cameras(name), nil)
+		if at := pick(random, r.relays...); foreign && name == "b" {
+			x := r.linkForeign(at, weDial, name).offer()
+			x.subscribeBack(cameras("a"))
+			x.subscribeBack(cameras("b"))
+			publishers[i] = x.sender
+		} else {
+			publishers[i] = r.offerAt(at, r.v, cameras(name), nil)
+		}
 		viewers[i] = r.askEverywhere(cameras(name))
 	}
 	want := make([][]string, len(names))
@@ -447,6 +455,7 @@ func tryMesh(t *testing.T, seed uint64, links []string) {
 		publishers[i].end(moqt.DoneTrackEnded)
 	}
 	r.expectNoReaders()
+	r.expectWarnings(&r.log, 0)
 }
 
 // An older relay sees one publisher, and gets all tracks from its neighbour.

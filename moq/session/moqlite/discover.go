@@ -65,7 +65,7 @@ func (s *Session) discover(ctx context.Context) error {
 	d.sources = make(map[string]*sharedSource)
 	d.expander.Most = 2 * s.peer.Limits.Announcements
 	d.pace = peering.AnnouncePace(s.peer.Limits.Announcements, &s.peer.Admitted.Ingress.AnnouncesLate)
-	d.n = s.peer.Join(s.wireCost())
+	d.n = s.peer.Join(s.wireCost(), s.routesTracks)
 	defer func() { d.n.Leave(time.Now()) }()
 	stream, err := s.peer.Conn.OpenStream(ctx)
 	if err != nil {

@@ -6,6 +6,7 @@ import (
 	"errors"
 	"time"
 
+	"github.com/moqmesh/moqmesh/internal/route"
 	"github.com/moqmesh/moqmesh/internal/timing"
 	"github.com/moqmesh/moqmesh/moq"
 )
@@ -61,6 +62,9 @@ func (f *Fetch) forward(ctx context.Context, b *moq.Broadcast) error {
 	f.publisherChanged = b.WatchPublisher()
 	defer func() { f.publisherChanged = nil }()
 	err := ErrUnsupported
+	if _, ok := route.Excluded(f.Relay); ok && b.IsShared() { // holding the track would send the request back
+		err = moq.ErrNotFound
+	}
 	for source, relay := range b.Sources(f.key, f.Relay) {
 		r := f.Request
 		r.Relay = relay

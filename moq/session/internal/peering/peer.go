@@ -14,6 +14,8 @@ import (
 	"sync/atomic"
 	"time"
 
+	"golang.org/x/time/rate"
+
 	"github.com/moqmesh/moqmesh/internal/replay"
 	"github.com/moqmesh/moqmesh/internal/route"
 	"github.com/moqmesh/moqmesh/moq"
@@ -66,6 +68,8 @@ type Peer struct {
 	replayFetches chan struct{} // a token for each fetch of a replay that we have open
 
 	warnSilent, warnSurplus, warnFlattened, warnNoStream, warnNoMemory sync.Once
+
+	warnApart rate.Sometimes
 }
 
 // Init sets up a peer that has connected. Groups are sent over sending, which is conn or a wrapper
@@ -83,6 +87,7 @@ func (p *Peer) Init(conn, sending core.Conn, cfg core.Config) {
 	p.Sender.ToRelay = p.Link.toRelay
 	p.Sender.OnFlatten = p.flattened
 	p.Sender.OnSent = cfg.OnSent
+	p.warnApart.Interval = apartEvery
 }
 
 // Serve runs a session until its connection ends, and returns the reason. All goroutines of the
@@ -234,12 +239,20 @@ func (p *Peer) GoesAway(uri string, wait time.Duration) (first bool) {
 	return true
 }
 
-// Join adds the session to the origin. cost says which costs announcements carry.
-func (p *Peer) Join(cost route.CostKind) *moq.Neighbour {
+// Join adds the session to the origin. cost says which costs announcements carry. routesTracks reports whether
+// the peer tells who publishes a shared namespace.
+func (p *Peer) Join(cost route.CostKind, routesTracks func() bool) *moq.Neighbour {
 	p.Link.Change(func(l *route.Link) {
 		l.WireCost, l.Trusted, l.Watched, l.Stamp = cost, p.Access.Peer, p.Access.Watched, core.RandomID()
 	})
 	n := p.Link.Join(p.Access.Origin)
+	if p.Config.Tracks {
+		n.OnApart(func(path string, untold bool) {
+			if !untold || !routesTracks() {
+				p.apart(path)
+			}
+		})
+	}
 	if p.Config.OnJoin != nil {
 		p.Config.OnJoin(n)
 	}
@@ -298,6 +311,14 @@ func (p *Peer) flattened(track string) {
 	if p.Link.toRelay() {
 		p.warnFlattened.Do(func() { p.Log.Warn("peer cannot carry subgroups, object ids or properties", "track", track) })
 	}
+}
+
+// apartEvery is the shortest time between two warnings of apart.
+const apartEvery = time.Minute
+
+// apart logs that viewers do not get the objects of publishers behind the peer together with those of others.
+func (p *Peer) apart(path string) {
+	p.warnApart.Do(func() { p.Log.Warn("publishers of a namespace are not combined", "broadcast", path) })
 }
 
 // Violation is an error for which the session is closed with a code.
