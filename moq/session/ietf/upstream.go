@@ -43,7 +43,8 @@ func (s *Session) breakOff(w ingress.Breakable, err error) (cut bool) {
 	if peering.IsViolation(err) {
 		s.peer.Fail(err)
 	}
-	if _, done := publisherSaid[moqt.PublishDone](err); done && s.shares() { // no other route leads to this publisher
+	// No other route leads to this publisher, or the relay passes on what that has said.
+	if _, done := publisherSaid[moqt.PublishDone](err); done && (s.shares() || s.routesTracks()) {
 		w.Abort(err)
 		return false
 	}
