@@ -205,6 +205,10 @@ func (o *Origin) forgetLocked(path string, n *name) {
 // the old one end.
 func (o *Origin) serveLocked(path string, n *name) {
 	best, ok := o.table.Serving(path)
+	if !ok && n.b != nil && n.b.moves && route.IsShared(n.from) && len(o.publications[path]) > 0 {
+		n.serving = 0 // the nearest publishers have left, and the route to the next ones is about to come
+		return
+	}
 	if !ok {
 		if n.b != nil { // the table keeps a name for as long as it counts as carried
 			o.readersChangedLocked(path)

@@ -74,6 +74,9 @@ func (o *Origin) settlePublicationLocked(path string, p route.Publication, n *na
 		}
 		all[path] = publication{p, serving.source, serving.peer}
 	}
+	if shared := o.names[p.Namespace]; shared != nil && shared.serving == 0 && len(all) == 0 {
+		o.settleLocked(p.Namespace) // it has been kept for its publications, see serveLocked
+	}
 	o.shareLocked(p.Namespace, len(o.moves))
 	if p.OneTrack {
 		return
@@ -167,7 +170,7 @@ func (o *Origin) publishersLocked(path string, n *name, nearest publisher) (list
 	}
 	if _, listed := index[nearest.id()]; !listed && nearest.source != nil {
 		// Its publications are about to come, or do not cross a link on the way.
-		nearest.namespace.Set = !nearest.local
+		nearest.namespace.Set = !nearest.local && foreignLink(nearest.source) == 0
 		list = append(list, nearest)
 	}
 	return list

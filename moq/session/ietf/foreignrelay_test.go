@@ -99,6 +99,23 @@ func TestForeignRelaySharesANamespace(t *testing.T) {
 	})
 }
 
+// A foreign relay that sends PUBLISH is asked for no other track.
+func TestForeignRelayOffersATrack(t *testing.T) {
+	eachForeignPlacing(t, func(r row, link, own *side, how meeting) {
+		video := r.offerAt(own, r.v, cameras("video"), nil)
+		watching := r.askEverywhere(cameras("video"))
+		x := r.linkForeign(link, how, "audio").offer()
+		listening := r.askEverywhere(cameras("audio"))
+		x.sendGroups("a", 0)
+		video.sendGroups("v", 0)
+		expect(listening, false, "a0")
+		expect(watching, false, "v0")
+		if asked, _ := requestsTo[moqt.Subscribe](x.speaker); len(asked) > 0 {
+			r.t.Errorf("the foreign relay is asked for %+v", asked)
+		}
+	})
+}
+
 // The two sides pull the track from each other, and still let go of it when its publishers have ended it.
 func TestForeignRelaySharesATrack(t *testing.T) {
 	eachForeignPlacing(t, func(r row, link, own *side, how meeting) {

@@ -392,6 +392,13 @@ func TestLoopOfRelaysEnds(t *testing.T) {
 	}
 }
 
+// In the first mesh the nearest publisher leaves while a link is cut, so that for a moment there are routes only to
+// publications. In the second, a publisher comes to a relay while the end of its predecessor there is on its way.
+func TestPublishersChangeWithTheRoutes(t *testing.T) {
+	tryMeshes(t, 147)
+	tryMeshes(t, 16)
+}
+
 // tryMeshes tries one mesh with links over moq-lite, over MoQ Transport, and over both. In the last, the first
 // publisher of one track is behind a foreign relay.
 func tryMeshes(t *testing.T, seed uint64) {
