@@ -388,8 +388,8 @@ func (b *Broadcast) HoldFrom(key TrackKey, relay uint64) (t *Track, drop func(),
 	}, nil
 }
 
-// InfoFrom is Info for a track from HoldFrom. It fails if the publishers at that relay do not have the track. It does not
-// wait for the others then, because their relay may be waiting for this answer.
+// InfoFrom is Info for a track from HoldFrom. It fails if the publishers at that relay do not have the track. It does
+// not wait for the others then, because their relay may be waiting for this answer.
 func (t *Track) InfoFrom(ctx context.Context, relay uint64) (TrackInfo, error) {
 	if relay == 0 {
 		return t.Info(ctx)

@@ -150,10 +150,7 @@ func (f *fetching) run(
 	}
 	x, answer, err := s.request(ctx, func(id uint64) moqt.Message {
 		m := fetchOf(track, r, s.v)
-		m.RequestID = id
-		if s.routesTracks() {
-			m.Params.Relay = r.Relay
-		}
+		m.RequestID, m.Params.HopPath = id, s.relayPath(r.Relay)
 		return m
 	})
 	if refused, ok := errors.AsType[refusal](err); ok && refused.Code == moqt.NoObjects { // an empty range, on draft 14

@@ -150,7 +150,8 @@ func TestRequestOfAForeignRelayDoesNotCircle(t *testing.T) {
 		ours, x := r.advertiseAt(own, "video"), r.linkForeign(link, how, "video").announce()
 		behind := x.subscribeBack(cameras("video"))
 		x.ask(func(id uint64) moqt.Message {
-			return moqt.Fetch{RequestID: id + x.firstID, Kind: moqt.FetchStandalone, Track: cameras("old"), Range: between(0, 9)}
+			id += x.firstID
+			return moqt.Fetch{RequestID: id, Kind: moqt.FetchStandalone, Track: cameras("old"), Range: between(0, 9)}
 		})
 		answerAll(ours)
 		_, stream := requestsTo[moqt.Fetch](ours.speaker)

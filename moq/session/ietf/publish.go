@@ -109,7 +109,7 @@ func (s *Session) holdOffered(path, name string) (drop func(), err error) {
 	if err != nil || suffix != "" {
 		return nil, errUninterested
 	}
-	_, drop, err = b.HoldFrom(moq.TrackKey{Name: name}, s.publishersAt()) // publishers at other relays are left to viewers
+	_, drop, err = b.HoldFrom(moq.TrackKey{Name: name}, s.publishersAt()) // those elsewhere are left to viewers
 	return drop, err
 }
 

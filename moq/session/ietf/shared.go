@@ -64,11 +64,22 @@ func (s *Session) namespaceOf(path string) string {
 	return path
 }
 
+// relayPath returns the HOP_PATH of a SUBSCRIBE or FETCH for the publishers at a relay, or nil if it is for all.
+func (s *Session) relayPath(relay uint64) []uint64 {
+	if !s.routesTracks() || relay == 0 {
+		return nil
+	}
+	return []uint64{relay}
+}
+
+// namesRelay reports whether a request of the peer has a relayPath.
+func (s *Session) namesRelay(p moqt.Params) bool { return s.routesTracks() && len(p.HopPath) == 1 }
+
 // relayOf returns whose publishers a request of the peer is for, see [moq.SubscribeOptions.Relay].
 func (s *Session) relayOf(p moqt.Params) uint64 {
 	switch {
-	case s.routesTracks():
-		return min(p.Relay, wire.MaxVarint)
+	case s.namesRelay(p):
+		return p.HopPath[0]
 	case s.foreign():
 		return route.AllBut(s.peer.Config.AssignedID)
 	}

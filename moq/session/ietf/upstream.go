@@ -139,9 +139,7 @@ func (p *pull) ask(ctx context.Context, want moq.Demand) error {
 	if p.s.peer.Config.Setup.Metrics && p.s.peerSetup.Metrics {
 		params.Publisher = p.w.Publisher()
 	}
-	if p.s.routesTracks() {
-		params.Relay = p.w.Relay()
-	}
+	params.HopPath = p.s.relayPath(p.w.Relay())
 	if next, _ := ingress.GroupRequest(p.w); next.Set && p.s.takesObjects(p.w.Track()) {
 		params.NewGroup = moqt.Some(min(next.V, wire.MaxVarint))
 	}

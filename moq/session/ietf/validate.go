@@ -14,10 +14,12 @@ func (s *Session) checkParams(m moqt.Message) error {
 	var wrong bool
 	switch m := m.(type) {
 	case moqt.Subscribe:
+		m.Params = s.withoutRelay(m.Params)
 		wrong = hasTrackParams(m.Params) || hasRouteParams(m.Params) || m.Params.FillTimeout.OK || m.Params.Hidden
 	case moqt.TrackStatus:
 		wrong = hasTrackParams(m.Params) || hasRouteParams(m.Params) || m.Params.FillTimeout.OK || m.Params.Hidden
 	case moqt.Fetch:
+		m.Params = s.withoutRelay(m.Params)
 		wrong = hasTrackParams(m.Params) || hasRouteParams(m.Params) || hasSubscriptionParams(m.Params) || m.Params.Hidden
 	case moqt.SubscribeNamespace: // another extension uses the number of one of ours here
 		wrong = hasTrackParams(m.Params) || m.Params.HopPath != nil || m.Params.Filter.OK || m.Params.Fill != nil || m.Params.NewGroup.OK
@@ -28,6 +30,14 @@ func (s *Session) checkParams(m moqt.Message) error {
 		return peering.Violated("%T with a parameter of other messages", m)
 	}
 	return nil
+}
+
+// withoutRelay removes a relayPath.
+func (s *Session) withoutRelay(p moqt.Params) moqt.Params {
+	if s.namesRelay(p) {
+		p.HopPath = nil
+	}
+	return p
 }
 
 // hasTrackParams reports whether there are parameters that describe a track.

@@ -46,7 +46,6 @@ func (d Dialect) appendParams(b []byte, p Params) []byte {
 		w.nested(paramRouteMetrics, func(b []byte) []byte { return append(b, p.RouteMetrics...) })
 	}
 	w.varint(paramPublisher, Optional[uint64]{p.Publisher, p.Publisher != 0})
-	w.varint(paramRelay, Optional[uint64]{p.Relay, p.Relay != 0})
 	return w.b
 }
 

@@ -60,9 +60,6 @@ type Params struct {
 	RouteMetrics []byte
 	// Publisher is the hop id of the publisher that a subscription is for; 0 = any. To the same peers.
 	Publisher uint64
-	// Relay is the hop id of the relay whose publishers a subscription or a fetch is for; 0 = all. Only between
-	// moqmesh relays that have agreed on it.
-	Relay uint64
 }
 
 // DefaultPriority is the priority of subscribers and publishers who name none.
@@ -93,7 +90,6 @@ const (
 	paramHidden                  = 0x40b5e
 	paramRouteMetrics            = 0x6d6d01 // ours
 	paramPublisher               = 0x6d6d02 // ours
-	paramRelay                   = 0x6d6d04 // ours
 )
 
 // hasParam reports whether a parameter exists. Fields of 14's messages do not
@@ -115,7 +111,7 @@ func (d Dialect) hasParam(id uint64) bool {
 		return v >= Draft19
 	case paramFill, paramIncludeProperties:
 		return v >= Draft20
-	case paramHopPath, paramRouteCost, paramRouteMetrics, paramPublisher, paramRelay:
+	case paramHopPath, paramRouteCost, paramRouteMetrics, paramPublisher:
 		return d.cluster()
 	default:
 		return false

@@ -112,8 +112,6 @@ func (p *Params) readLater(r *reader, id uint64) {
 		p.RouteMetrics = append([]byte(nil), r.Bytes(MaxBody)...)
 	case paramPublisher:
 		p.Publisher = r.Varint()
-	case paramRelay:
-		p.Relay = r.Varint()
 	case paramHidden:
 		p.Hidden = r.checkFlag(r.Varint())
 	default:
