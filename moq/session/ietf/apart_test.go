@@ -8,6 +8,7 @@ import (
 	"testing"
 	"time"
 
+	"github.com/moqmesh/moqmesh/internal/test/testtool"
 	"github.com/moqmesh/moqmesh/moq"
 	"github.com/moqmesh/moqmesh/moq/session/core"
 	"github.com/moqmesh/moqmesh/moq/wire/moqt"
@@ -84,6 +85,7 @@ func TestPublisherThatDoesNotShare(t *testing.T) {
 			"hop id":   {},
 		} {
 			t.Run(fmt.Sprintf("%s, sharer first %t", name, sharerFirst), func(t *testing.T) {
+				testtool.SlowUnless(t, name == "hop id" && sharerFirst)
 				eachPlacing(t, func(r row, first, second *side) {
 					sharer := func(at *side) func(string, uint64) { return r.publishAs(at, moqt.Setup{}) }
 					other := func(at *side) func(string, uint64) { return r.publishAs(at, setup) }

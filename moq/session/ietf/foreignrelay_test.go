@@ -7,6 +7,7 @@ import (
 	"testing"
 	"time"
 
+	"github.com/moqmesh/moqmesh/internal/test/testtool"
 	"github.com/moqmesh/moqmesh/moq/session/core"
 	"github.com/moqmesh/moqmesh/moq/wire/moqt"
 )
@@ -73,6 +74,7 @@ func (x *foreignRelay) subscribeBack(track moqt.Track) *receiver {
 func eachForeignPlacing(t *testing.T, f func(r row, link, own *side, how meeting)) {
 	for _, how := range []meeting{weDial, dialsAsPeer} {
 		t.Run(string(how), func(t *testing.T) {
+			testtool.SlowUnless(t, how == weDial)
 			eachPlacing(t, func(r row, first, second *side) { f(r, first, second, how) })
 		})
 	}

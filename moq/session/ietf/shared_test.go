@@ -395,6 +395,7 @@ func TestLoopOfRelaysEnds(t *testing.T) {
 // In the first mesh the nearest publisher leaves while a link is cut, so that for a moment there are routes only to
 // publications. In the second, a publisher comes to a relay while the end of its predecessor there is on its way.
 func TestPublishersChangeWithTheRoutes(t *testing.T) {
+	testtool.Slow(t)
 	tryMeshes(t, 147)
 	tryMeshes(t, 16)
 }
@@ -408,6 +409,7 @@ func tryMeshes(t *testing.T, seed uint64) {
 		"both":          {defaultLink, draftLink},
 	} {
 		t.Run(fmt.Sprintf("%d over %s", seed, name), func(t *testing.T) {
+			testtool.SlowUnless(t, name == "moq-lite" || seed == 0)
 			synctest.Test(t, func(t *testing.T) { tryMesh(t, seed, links, name == "both") })
 		})
 	}
