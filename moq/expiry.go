@@ -30,9 +30,10 @@ func (t *Track) youngLocked(g *Group) bool {
 	return set != nil && (set.within(t.info.MaxAge, g.arrivedAt) || set.within(t.info.MaxAge, set.active))
 }
 
-// within reports whether less than age has passed since a time. It is false if s is nil, or has come too late.
+// within reports whether less than age has passed since a time. It is false if s is nil, has come too late,
+// or only stands for an omission.
 func (s *objectSet) within(age time.Duration, since time.Time) bool {
-	return s != nil && !s.late && s.clock.Now().Sub(since) < age
+	return s != nil && s.clock != nil && !s.late && s.clock.Now().Sub(since) < age
 }
 
 // staleLocked reports whether g is at least budget timestamp units behind the live edge.
