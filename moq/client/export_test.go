@@ -10,3 +10,6 @@ func (o Options) Over(dial transport.DialConfig) *Options {
 
 // DialConfig is what Over has set.
 func (o Options) DialConfig() transport.DialConfig { return o.dial }
+
+// Reset ends a group early.
+func (g *Group) Reset(err error) { g.w.Abort(err) }

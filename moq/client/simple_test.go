@@ -5,6 +5,7 @@ import (
 	"crypto/tls"
 	"errors"
 	"fmt"
+	"io"
 	"strings"
 	"testing"
 	"time"
@@ -102,5 +103,38 @@ func TestSimpleRefusals(t *testing.T) {
 	_, err = client.Publish(ctx, "moqt://"+server.String(), "talk", nil)
 	if _, ok := errors.AsType[*tls.CertificateVerificationError](err); !ok {
 		t.Errorf("a certificate that nobody has signed: %v", err)
+	}
+}
+
+// A track does not end like a complete one if nothing of its last message was sent.
+func TestLastMessageIsLost(t *testing.T) {
+	url, stop := startRelay()
+	defer stop()
+	ctx, cancel := context.WithTimeout(t.Context(), time.Minute)
+	defer cancel()
+	p, err := client.Publish(ctx, url, "alice", &client.Options{MaxAge: time.Second})
+	if err != nil {
+		t.Fatal(err)
+	}
+	chat := p.Track("chat")
+	if _, err := fmt.Fprint(chat, "hello"); err != nil {
+		t.Fatal(err)
+	}
+	var ended error
+	for _, err := range client.Subscribe(ctx, url, "alice", "chat", nil) {
+		if ended = err; err != nil {
+			break
+		}
+		last, err := chat.Group()
+		if err != nil {
+			t.Fatal(err)
+		}
+		last.Reset(io.ErrUnexpectedEOF)
+		if err := p.Close(); err != nil {
+			t.Error(err)
+		}
+	}
+	if !errors.Is(ended, client.ErrIncomplete) {
+		t.Errorf("the loop has ended with %v", ended)
 	}
 }
