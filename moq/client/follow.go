@@ -130,6 +130,9 @@ func (f *Follower) Frames(ctx context.Context, track string, opts moq.SubscribeO
 	}
 }
 
+// FinalGap returns what is missing after the last frame of a track whose loop has ended without an error, or nil.
+func (f *Follower) FinalGap(track string) *Gap { return f.track(track).continuity.rest() }
+
 func (f *Follower) read(ctx context.Context, track string, opts moq.SubscribeOptions, yield func(Frame) bool) error {
 	var watching sync.WaitGroup
 	defer watching.Wait()

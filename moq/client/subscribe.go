@@ -107,7 +107,7 @@ func (s *Subscriber) follow(ctx context.Context, name, track string, yield func(
 		case errors.Is(err, errEnough):
 			return nil
 		case err == nil && !f.Succeeded(ctx):
-			if gap := p.continuity.rest(); gap != nil {
+			if gap := f.FinalGap(track); gap != nil {
 				return fmt.Errorf("track %q of %q, groups %d to %d: %w", track, name, gap.First, gap.Last, ErrIncomplete)
 			}
 			return nil

@@ -23,8 +23,8 @@ import (
 const subscribeAbout = `Prints the frames of a track in order, one per line, until the track ends. It starts
 at the newest group or, over moq-lite-06 and later, at the oldest one that is at most
 --max-age behind it. It waits for the broadcast to start, and for a lost broadcast or
-session to come back. --json shows the latency of frames that begin with the time when
-they were sent, as those of "publish --synthetic" do.
+session to come back, and warns of frames that are missing. --json shows the latency of
+frames that begin with the time when they were sent, as those of "publish --synthetic" do.
 
 --media writes the video and audio of a broadcast as an MP4:
 
@@ -228,6 +228,7 @@ func (s *subscribe) connected(ctx context.Context, l *link) error {
 func (s *subscribe) read(ctx context.Context, p *printer) error {
 	for f, err := range s.follower.Frames(ctx, s.track, s.options()) {
 		if err == nil {
+			s.warnings.gap(s.track, f.Gap)
 			err = p.frame(f)
 		}
 		if err != nil {
@@ -237,6 +238,7 @@ func (s *subscribe) read(ctx context.Context, p *printer) error {
 			return nil
 		}
 	}
+	s.warnings.gap(s.track, s.follower.FinalGap(s.track))
 	return nil
 }
 

@@ -1,12 +1,14 @@
 package mediacmd
 
 import (
+	"fmt"
 	"log/slog"
 
 	"github.com/moqmesh/moqmesh/media"
+	"github.com/moqmesh/moqmesh/moq/client"
 )
 
-// warningLog logs each warning about media once, and counts it. Any goroutine may use it.
+// warningLog logs each warning about media or missing frames once, and counts it. Any goroutine may use it.
 type warningLog struct {
 	log *slog.Logger // nil = silent
 	all media.Warnings
@@ -20,6 +22,18 @@ func (l *warningLog) Warn(w media.Warning) {
 		l.log.Warn("track skipped", "err", w.Reason, "cure", w.Advice)
 	default:
 		l.log.Warn("media repaired or left out", "err", w.Reason, "cure", w.Advice)
+	}
+}
+
+// gap warns of frames that a track has lost. g can be nil.
+func (l *warningLog) gap(track string, g *client.Gap) {
+	if g == nil || g.Reason == client.GapBeforeStart || g.Reason == client.GapNewPublisher {
+		return
+	}
+	w := media.Warning{Kind: media.WarnDamaged, Reason: fmt.Sprintf("track %q: groups are left out (%s)", track, g.Reason)}
+	if l.all.Add(w) && l.log != nil {
+		l.log.Warn("frames are missing", "err", w.Reason, "group", g.First,
+			"cure", "publish more slowly, use a faster connection, or raise --max-age")
 	}
 }
 
