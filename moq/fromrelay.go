@@ -46,13 +46,7 @@ func (t *Track) InfoFrom(ctx context.Context, relay uint64) (TrackInfo, error) {
 	if relay == 0 {
 		return t.Info(ctx)
 	}
-	t.mu.Lock()
-	waits := !t.answeredLocked()
-	t.mu.Unlock()
-	if waits {
-		t.b.carried.wait(1)
-		defer t.b.carried.wait(-1)
-	}
+	defer t.countWait()()
 	var refused error
 	err := t.wait(ctx, func() bool {
 		if t.leftLocked(relay) {

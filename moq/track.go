@@ -88,15 +88,21 @@ func (t *Track) Key() TrackKey { return t.key }
 // IsReplay is [Broadcast.IsReplay] of its broadcast.
 func (t *Track) IsReplay() bool { return t.b.IsReplay() }
 
+// countWait counts a caller as waiting for the route until it calls done, unless the track has been described.
+func (t *Track) countWait() (done func()) {
+	t.mu.Lock()
+	answered := t.answeredLocked()
+	t.mu.Unlock()
+	if answered {
+		return func() {}
+	}
+	t.b.carried.wait(1)
+	return func() { t.b.carried.wait(-1) }
+}
+
 // Info waits until the publisher has described the track. Meanwhile a relay probes the route, and leaves a dead one.
 func (t *Track) Info(ctx context.Context) (TrackInfo, error) {
-	t.mu.Lock()
-	waits := !t.answeredLocked()
-	t.mu.Unlock()
-	if waits {
-		t.b.carried.wait(1)
-		defer t.b.carried.wait(-1)
-	}
+	defer t.countWait()()
 	err := t.wait(ctx, t.answeredLocked)
 	if err != nil {
 		return TrackInfo{}, err

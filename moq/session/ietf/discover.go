@@ -164,13 +164,7 @@ type learnt struct {
 	names map[string]*learntName // by path relative to the root
 	// assumed are paths to treat as advertised once the session runs, see Assume.
 	assumed []string
-	sources map[string]*sharedSource // by namespace
-}
-
-// sharedSource is the source of a namespace and its publications. A feed from it continues whichever of them ends.
-type sharedSource struct {
-	upstream
-	users int
+	sources peering.Sources[*upstream]
 }
 
 type learntName struct {
@@ -192,7 +186,6 @@ func (s *Session) joinOrigin() {
 	k := &s.learnt
 	k.mu.Lock()
 	k.n, k.names = s.peer.Join(cost, s.routesTracks), make(map[string]*learntName)
-	k.sources = make(map[string]*sharedSource)
 	k.mu.Unlock()
 	for _, path := range k.assumed {
 		_ = s.assume(path) // a path that the peer may not publish is left out
@@ -226,7 +219,7 @@ func (s *Session) learn(ns moqt.TrackNamespace, r moqt.Route, again bool) error 
 			release()
 			return errUnauthorized
 		}
-		name = &learntName{source: s.takeSourceLocked(namespace), release: release}
+		name = &learntName{source: k.sources.Take(namespace, s.newSourceLocked), release: release}
 		if s.shares() {
 			name.sharedID = s.sharedID(path)
 		}
@@ -248,25 +241,10 @@ func (s *Session) learn(ns moqt.TrackNamespace, r moqt.Route, again bool) error 
 	return nil
 }
 
-// takeSourceLocked returns the source of a namespace, until giveSourceLocked. It needs learnt.mu.
-func (s *Session) takeSourceLocked(namespace string) *upstream {
-	k := &s.learnt
-	source := k.sources[namespace]
-	if source == nil {
-		watchdog := ingress.NewWatchdog(k.n, s.peer.Path(namespace), s.peer.Limits.Request, s.peer.Silent)
-		source = &sharedSource{upstream: upstream{s: s, path: namespace, watchdog: watchdog}}
-		k.sources[namespace] = source
-	}
-	source.users++
-	return &source.upstream
-}
-
-func (k *learnt) giveSourceLocked(namespace string) {
-	source := k.sources[namespace]
-	source.users--
-	if source.users == 0 {
-		delete(k.sources, namespace)
-	}
+// newSourceLocked needs learnt.mu.
+func (s *Session) newSourceLocked(namespace string) *upstream {
+	watchdog := ingress.NewWatchdog(s.learnt.n, s.peer.Path(namespace), s.peer.Limits.Request, s.peer.Silent)
+	return &upstream{s: s, path: namespace, watchdog: watchdog}
 }
 
 // surplus refuses an advertisement that exceeds a limit. If it is part of a list that we requested,
@@ -308,7 +286,7 @@ func (s *Session) forget(ns moqt.TrackNamespace) {
 		return
 	}
 	delete(k.names, path)
-	k.giveSourceLocked(name.source.path)
+	k.sources.Release(name.source.path)
 	name.release()
 	s.peer.Admitted.Ingress.AnnouncesEnded.Add(1)
 	k.n.Withdraw(time.Now(), s.peer.Path(path))

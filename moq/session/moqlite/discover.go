@@ -28,12 +28,6 @@ type learnt struct {
 	release func()    // from [peering.Peer.Publishing]
 }
 
-// sharedSource is the source of a namespace and its publications. A feed from it continues whichever of them ends.
-type sharedSource struct {
-	upstream
-	users int
-}
-
 // namespaceOf returns the path itself, unless it is that of a publication.
 func namespaceOf(path string) string {
 	if p, ok := route.ParsePublication(path); ok {
@@ -50,10 +44,10 @@ type discovery struct {
 
 	bySuffix map[string]*learnt
 	byID     map[uint64]*learnt
-	sources  map[string]*sharedSource // by namespace
-	taken    int                      // how many of them are in our origin
-	refused  uint64                   // active ids that are not in byID, as they were refused
-	next     uint64                   // id of the next START
+	sources  peering.Sources[*upstream]
+	taken    int    // how many of them are in our origin
+	refused  uint64 // active ids that are not in byID, as they were refused
+	next     uint64 // id of the next START
 	expander *lite.AnnounceExpander
 	pace     peering.Pace
 	metrics  []byte // of the announcement that comes next
@@ -62,7 +56,6 @@ type discovery struct {
 // discover requests all announcements and reads them until the stream ends.
 func (s *Session) discover(ctx context.Context) error {
 	d := &discovery{s: s, bySuffix: make(map[string]*learnt), byID: make(map[uint64]*learnt), expander: lite.NewAnnounceExpander(s.v)}
-	d.sources = make(map[string]*sharedSource)
 	d.expander.Most = 2 * s.peer.Limits.Announcements
 	d.pace = peering.AnnouncePace(s.peer.Limits.Announcements, &s.peer.Admitted.Ingress.AnnouncesLate)
 	d.n = s.peer.Join(s.wireCost(), s.routesTracks)
@@ -152,29 +145,15 @@ func (d *discovery) admit(l *learnt, granted bool) bool {
 		d.s.peer.Surplus(core.LimitAnnouncements, fmt.Errorf("more than %d announcements", most))
 		return false
 	default:
-		l.source = d.takeSource(namespaceOf(l.suffix))
+		l.source = d.sources.Take(namespaceOf(l.suffix), d.newSource)
 		d.taken++
 	}
 	return true
 }
 
-func (d *discovery) takeSource(namespace string) *upstream {
-	source := d.sources[namespace]
-	if source == nil {
-		watchdog := ingress.NewWatchdog(d.n, d.s.peer.Path(namespace), d.s.peer.Limits.Request, d.s.peer.Silent)
-		source = &sharedSource{upstream: upstream{s: d.s, path: namespace, watchdog: watchdog}}
-		d.sources[namespace] = source
-	}
-	source.users++
-	return &source.upstream
-}
-
-func (d *discovery) giveSource(namespace string) {
-	source := d.sources[namespace]
-	source.users--
-	if source.users == 0 {
-		delete(d.sources, namespace)
-	}
+func (d *discovery) newSource(namespace string) *upstream {
+	watchdog := ingress.NewWatchdog(d.n, d.s.peer.Path(namespace), d.s.peer.Limits.Request, d.s.peer.Silent)
+	return &upstream{s: d.s, path: namespace, watchdog: watchdog}
 }
 
 func (d *discovery) end(l *learnt) {
@@ -182,7 +161,7 @@ func (d *discovery) end(l *learnt) {
 	d.s.peer.Admitted.Ingress.AnnouncesEnded.Add(1)
 	if l.source != nil {
 		d.taken--
-		d.giveSource(l.source.path)
+		d.sources.Release(l.source.path)
 		d.n.Withdraw(time.Now(), l.path)
 	}
 	delete(d.bySuffix, l.suffix)
