@@ -44,7 +44,7 @@ func TestPagesOfAccounts(t *testing.T) {
 		add := func(body string) struct{ Scope, Key string } {
 			return read[struct{ Scope, Key string }](i.call("POST", "/v1/accounts", testOperator, body).want(201))
 		}
-		big, near, full := add(`{"name":"Big"}`), add(`{"name":"<Near>","max_month_bytes":10000000000,"over_limit":"cut_off"}`), add(`{"max_viewers":1}`)
+		big, near, full := add(`{"name":"Big Top"}`), add(`{"name":"<Near>","max_month_bytes":10000000000,"over_limit":"cut_off"}`), add(`{"max_viewers":1}`)
 		if _, err := i.s.store.UpdateAccount(t.Context(), now(), full.Scope, func(a *store.Account) { a.Name = "a\u202eb\x1bc\nd" }); err != nil {
 			t.Fatal(err)
 		}
@@ -56,9 +56,9 @@ func TestPagesOfAccounts(t *testing.T) {
 		i.upload("/v1/usage/running", "edge", today, yesterday, viewing(big.Scope, "c", now(), 7e12))
 
 		i.open(testOperator, "/accounts").reads("3 in all, 1 at a limit, 1 near one",
-			`a\u202eb\x1bc\nd`, "1 1 of 1 at the limit 0 B", "&lt;Near&gt;", "2 0 8.5 GB of 10 GB near the limit", "Big", "7.0 TB", "1 to 3 of 3")
+			`a\u202eb\x1bc\nd`, "1 1 of 1 at the limit 0 B", "&lt;Near&gt;", "2 0 8.5 GB of 10 GB near the limit", "Big Top", "7.0 TB", "1 to 3 of 3")
 		i.open(testOperator, "/accounts?near=on").reads("1 to 2 of 2")
-		i.open(testOperator, "/accounts?q=bIG").reads(big.Scope, "1 to 1 of 1")
+		i.open(testOperator, "/accounts?q=bIG+t").reads(big.Scope, "1 to 1 of 1") // no random scope has a space
 		i.open(testOperator, "/accounts?q="+near.Scope).reads("&lt;Near&gt;", "1 to 1 of 1")
 		i.open(testOperator, "/accounts?skip=9223372036854775807").reads("No account was found", "Previous")
 		i.open(testOperator, "/accounts?scope="+near.Scope).reads("8.5 GB of 10 GB", "its viewers are cut off",
