@@ -8,7 +8,6 @@ import (
 	"time"
 
 	"github.com/moqmesh/moqmesh/internal/test/simlink"
-	"github.com/moqmesh/moqmesh/internal/test/testtool"
 	"github.com/moqmesh/moqmesh/moq/client"
 	"github.com/moqmesh/moqmesh/moq/wire/protocol"
 )
@@ -49,7 +48,6 @@ func TestMessagesThatExpireForTheTrack(t *testing.T) {
 
 // A reader of live media on a line with half the bitrate stays near the live edge, and fetches little.
 func TestLiveReaderOnANarrowLine(t *testing.T) {
-	testtool.SlowWithRace(t)
 	const every, size, total, age = 100 * time.Millisecond, 10_000, 200, time.Second
 	for _, frames := range []int{1, 20} {
 		t.Run(fmt.Sprint(frames, " frames in a group"), func(t *testing.T) {
