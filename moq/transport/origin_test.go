@@ -19,10 +19,9 @@ import (
 
 // Settings of HTTP/3, named as in their specifications.
 const (
-	settingConnectProtocol  = 0x8        // RFC 9220
-	settingDatagram         = 0x33       // RFC 9297
-	settingWTMaxSessions    = 0x14e9cd29 // Safari 26.4 waits for this
-	settingWTMaxData        = 0x2b61     // WebTransport's own flow control
+	settingConnectProtocol  = 0x8    // RFC 9220
+	settingDatagram         = 0x33   // RFC 9297
+	settingWTMaxData        = 0x2b61 // WebTransport's own flow control
 	settingWTMaxStreamsUni  = 0x2b64
 	settingWTMaxStreamsBidi = 0x2b65
 )
@@ -72,7 +71,7 @@ func settings(t *testing.T, c *quic.Conn) map[uint64]uint64 {
 }
 
 // TestSettings: the server sends the settings that today's browsers need, and does not enable
-// WebTransport's flow control, which wtConn does not support.
+// WebTransport's flow control, which wtConn does not support. Allowing more than one session would enable it.
 func TestSettings(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		n := simlink.New(t, 1)
@@ -85,8 +84,8 @@ func TestSettings(t *testing.T) {
 			settingWTEnabled:       "WT_ENABLED",
 			settingWTMaxSessions:   "WT_MAX_SESSIONS (Safari)",
 		} {
-			if got[id] < 1 {
-				t.Errorf("%s (%#x) = %d, want at least 1", name, id, got[id])
+			if got[id] != 1 {
+				t.Errorf("%s (%#x) = %d, want 1", name, id, got[id])
 			}
 		}
 		for _, id := range []uint64{settingWTMaxData, settingWTMaxStreamsUni, settingWTMaxStreamsBidi} {

@@ -19,6 +19,7 @@ const (
 	settingWebTransport        = 0x2b603742
 	settingMaxSessions         = 0xc671706a
 	settingMaxSessionsLater    = 0x2b603743
+	settingWTMaxSessions       = 0x14e9cd29 // draft-ietf-webtrans-http3-14, which Safari follows
 	settingWTEnabled           = 0x2c7cf000 // draft-ietf-webtrans-http3-15, where requests have another name
 	requestCancelled           = quic.StreamErrorCode(http3.ErrCodeRequestCanceled)
 	protocolsHeader            = "WT-Available-Protocols"

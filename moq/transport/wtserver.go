@@ -30,6 +30,9 @@ func (l *Listener) serveH3(ctx context.Context, c *quic.Conn) {
 	h := &h3Conn{l: l, c: c, streams: newH3Streams(c)}
 	server := &http3.Server{Handler: h, MaxHeaderBytes: 32 << 10}
 	webtransport.ConfigureHTTP3Server(server) // sets the settings that current browsers require
+	// We serve one session on a connection. A larger number declares WebTransport's own flow control
+	// (draft-ietf-webtrans-http3-14 §5.1), and Safari refuses a server that declares it without initial limits.
+	server.AdditionalSettings[settingWTMaxSessions] = 1
 	// This sends SETTINGS with the first flight (RFC 9114 §7.2.4.2), since a client has to wait for them before its CONNECT.
 	raw, err := server.NewRawServerConn(c)
 	if err != nil {
