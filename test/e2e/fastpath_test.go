@@ -77,8 +77,7 @@ func watchAndCount(t *testing.T, fastPath bool) map[string]uint64 {
 }
 
 // TestBrowsersOnTheFastPath: Chromium and Firefox get every byte over WebTransport, also with loss, and on a good path they
-// mostly stay on the fast path. Our player uses a WebSocket in Firefox, so the page reads plain streams. The counts are those of
-// this process, so the test runs alone.
+// mostly stay on the fast path. The counts are those of this process, so the test runs alone.
 func TestBrowsersOnTheFastPath(t *testing.T) {
 	for name, b := range map[string]*testbrowser.Browser{"Chromium": testbrowser.Shared(t), "Firefox": testbrowser.Firefox(t)} {
 		for _, loss := range []float64{0, 0.03} {

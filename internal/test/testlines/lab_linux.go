@@ -9,6 +9,7 @@ import (
 	"os/exec"
 	"path/filepath"
 	"strings"
+	"sync"
 	"testing"
 	"time"
 
@@ -22,8 +23,9 @@ import (
 
 // How viewers watch, and what: three renditions, the best of them alone, or that with a transcoder's.
 const (
-	ByWebTransport, ByWebSocket, ByFirefox, ByHLS, Unshaped = "WebTransport", "WebSocket", "Firefox", "hls.js", "unshaped"
-	OfThree, OfOne, OfWorker                                = "three", "one", "worker"
+	ByWebTransport, ByWebSocket, ByHLS, Unshaped = "WebTransport", "WebSocket", "hls.js", "unshaped" // in Chromium
+	ByFirefox, ByFirefoxESR                      = "Firefox", "ESR"                                  // over WebTransport, and over a WebSocket
+	OfThree, OfOne, OfWorker                     = "three", "one", "worker"
 
 	BestHeight = 180
 )
@@ -138,7 +140,10 @@ func (l *Lab) StartWorkers(t *testing.T) *testproc.Process {
 func (l *Lab) Open(t *testing.T) {
 	t.Helper()
 	chromium := testbrowser.Launch(t, l.clients.Place)
-	var firefox *testbrowser.Browser
+	firefoxes := map[string]func() *testbrowser.Browser{
+		ByFirefox:    sync.OnceValue(func() *testbrowser.Browser { return testbrowser.Firefox(t, l.clients.Place) }),
+		ByFirefoxESR: sync.OnceValue(func() *testbrowser.Browser { return testbrowser.FirefoxESR(t, l.clients.Place) }),
+	}
 	for _, v := range l.Viewers {
 		browser, page, relay := chromium, "line", v.Line.Server+":4443/"
 		query := url.Values{"src": {"https://" + relay + v.Source + ".hang"}, "certificate": {l.relay.Fingerprint}, "websocket": {"http://" + relay}}
@@ -148,10 +153,10 @@ func (l *Lab) Open(t *testing.T) {
 		case ByHLS:
 			page, query = "hlsline", url.Values{"url": {"http://" + v.Line.Server + ":8888/" + v.Source + ".hang/index.m3u8"}, "rate": {"1.5"}}
 		case ByFirefox:
-			if firefox == nil {
-				firefox = testbrowser.Firefox(t, l.clients.Place)
-			}
-			browser = firefox
+			browser = firefoxes[v.Way]()
+			query.Set("transport", "webtransport")
+		case ByFirefoxESR:
+			browser = firefoxes[v.Way]()
 		}
 		site, err := url.Parse(testbrowser.Site(t, page))
 		if err != nil {
@@ -159,7 +164,7 @@ func (l *Lab) Open(t *testing.T) {
 		}
 		local := testnet.Serve(t, l.clients.ListenAt(t, "127.0.0.1"), httputil.NewSingleHostReverseProxy(site)) // a secure context
 		v.Page = browser.OpenURL(t, page, local+"/"+page+"?"+query.Encode())
-		if v.Way == ByFirefox {
+		if browser != chromium { // Firefox plays audio only after a click
 			v.Page.Become(t, "window.height > 0")
 			v.Page.Click(t, "moq-player")
 		}

@@ -62,7 +62,7 @@ func TestViewersLines(t *testing.T) {
 // newShifts returns the groups of viewers who watch at the same time. More than three pages saturate two slow cores.
 // Viewers who watch in the same way share a shift, because [lineResults.checkAdaptation] compares them.
 func newShifts() (shifts [][]*testlines.Viewer) {
-	for _, way := range []string{testlines.ByWebTransport, testlines.ByWebSocket, testlines.ByFirefox} {
+	for _, way := range []string{testlines.ByWebTransport, testlines.ByWebSocket, testlines.ByFirefox, testlines.ByFirefoxESR} {
 		shifts = append(shifts, []*testlines.Viewer{
 			{Way: way, Source: testlines.OfThree},
 			{Way: way, Source: testlines.OfOne},
