@@ -75,6 +75,12 @@ export class Playback {
     return this.#since !== null;
   }
 
+  /** How much of all tracks has arrived beyond the position. */
+  get ahead() {
+    const lanes = [...this.#lanes.values()].filter((lane) => !this.#rests(lane));
+    return lanes.length > 0 ? Math.max(Math.min(...lanes.map((lane) => this.#aheadOf(lane))), 0) : 0;
+  }
+
   /** @param {boolean} paused */
   set paused(paused) {
     this.#paused = paused;
@@ -194,6 +200,11 @@ export class Playback {
   #nextOf({ reader }) {
     const frame = reader.peek();
     return frame && frame.from - (this.#skew ?? 0);
+  }
+
+  /** How much of a lane has arrived beyond the position. @param {Lane} lane */
+  #aheadOf({ reader, fed }) {
+    return Math.max(fed, reader.reach - (this.#skew ?? 0)) - this.position;
   }
 
   /** Whether a lane has no more to bring for now: its track has ended, or the run has gone on without it. @param {Lane} lane */

@@ -61,6 +61,12 @@ export class TrackReader {
     return !open || open.sequence === last?.group && open.sequence === sequence && this.#clock.now() - at >= QUIET;
   }
 
+  /** The timestamp up to which frames have arrived without a gap; -Infinity: none waits. */
+  get reach() {
+    const open = this.#groups.findIndex(({ state }) => state === "open");
+    return this.#groups.slice(0, open < 0 ? undefined : open + 1).findLast(({ frames }) => frames.length > 0)?.frames.at(-1)?.to ?? -Infinity;
+  }
+
   /** How long a group lasts on average. */
   get step() {
     return this.#timeline.step;

@@ -8,6 +8,9 @@ import { Recordings } from "./recordings.js";
  * timelines; and how long a recording that plays may be gone, as while its archive restarts. */
 const NEAR = 1500, DRIFT = 5000, ABSENT = 30_000;
 
+/** Milliseconds for which the viewer is told that a pause has ended at the live edge. */
+const NOTICE = 6000;
+
 /** Runs that are remembered of a broadcast. */
 const MOST = 2000;
 
@@ -34,6 +37,7 @@ export class Rewind {
   #start = 0; // where a recording begins that plays by itself
   #paused = false;
   #held = /** @type {number | null} */ (null); // where the live broadcast was paused; the recording may lag, or have a gap there
+  #resumed = -Infinity; // when a pause last ended at the live edge although there is a recording
   #live;
   #engine;
   #options;
@@ -63,6 +67,17 @@ export class Rewind {
   get currentTime() {
     const position = this.#position;
     return position === null ? null : this.#seconds(position);
+  }
+
+  /** Seconds of media that have arrived beyond the position, live or in a recording. */
+  get ahead() {
+    const { edge, position } = this.#live;
+    return (this.playback?.ahead ?? (edge === null || position === null ? 0 : Math.max(edge - position, 0))) / 1000;
+  }
+
+  /** Whether a pause has just ended at the live edge, because the line carries no rendition of the recording. */
+  get resumedLive() {
+    return !this.playback && this.#options.clock.now() - this.#resumed < NOTICE;
   }
 
   /** Whether the recording has an end. */

@@ -199,6 +199,7 @@ test("a seek fetches one group of each track first, then a few ahead, and feeds 
   assert.deepEqual([engine.got.video, engine.got.audio], [steps(60, 67), steps(61, 67)]);
   assert.equal(session.fetched.at(-1), "video 35");
   near(rewind.seekable[1], 205);
+  near(rewind.ahead, 5.75);
   assert.ok(rewind.behindLive && rewind.seekToLive());
   assert.deepEqual([engine.clock, live.suspended, rewind.state], [null, false, null]);
 });
