@@ -9,10 +9,6 @@ import (
 	"slices"
 	"time"
 
-	"github.com/bluenviron/mediacommon/v2/pkg/formats/fmp4"
-	"github.com/bluenviron/mediacommon/v2/pkg/formats/fmp4/seekablebuffer"
-	"github.com/bluenviron/mediacommon/v2/pkg/formats/mp4/codecs"
-
 	"github.com/moqmesh/moqmesh/internal/media/cmaf"
 	"github.com/moqmesh/moqmesh/internal/timing"
 )
@@ -32,12 +28,15 @@ const (
 	sps = "\x67\x64\x00\x1f\xac\x4c\x22\x05\x01\x7f\xcb\x80\x88\x00" +
 		"\x00\x03\x00\x08\x00\x00\x03\x01\xe0\x78\xc1\x90\x8c"
 	pps = "\x68\xe8\x43\x0b\x2c\x8b"
+	// The content of the audio's dOps: 2 channels, a pre-skip of 312 samples, 48 kHz.
+	opusConfig = "\x00\x02\x01\x38\x00\x00\xbb\x80\x00\x00\x00"
 )
 
 // mediaTrack is a track of the simulated encoder. Its samples have their codec's framing around filler.
 type mediaTrack struct {
 	name        string // as "moqmesh publish --media" calls it
-	codec       codecs.Codec
+	video       bool
+	entry       []byte // its sample description
 	rate, size  int    // samples a second, and the bytes of each
 	keyInterval int    // in samples
 	key, delta  []byte // the headers of key frames and of others
@@ -46,13 +45,13 @@ type mediaTrack struct {
 var mediaTracks = [...]mediaTrack{
 	{
 		name: "video", rate: frameRate, size: frameBytes, keyInterval: groupFrames,
-		codec: &codecs.H264{SPS: []byte(sps), PPS: []byte(pps)},
+		video: true, entry: cmaf.VideoEntry("avc1", 640, 360, cmaf.Box("avcC", cmaf.AVCConfig([]byte(sps), []byte(pps)))),
 		key:   videoHeader(0x65, sps, pps), // the publisher would add them otherwise, and change the size
 		delta: videoHeader(0x41),
 	},
 	{
 		name: "audio", rate: audioRate, size: audioBytes, keyInterval: 1,
-		codec: &codecs.Opus{ChannelCount: 2},
+		entry: cmaf.AudioEntry("Opus", 2, 48_000, cmaf.Box("dOps", []byte(opusConfig))),
 		key:   []byte{0xfc}, // 20 ms of stereo
 	},
 }
@@ -130,14 +129,11 @@ func encode(ctx context.Context, w io.Writer) error {
 }
 
 func writeInit(w io.Writer) error {
-	var init fmp4.Init
+	headers := make([]cmaf.TrackHeader, len(mediaTracks))
 	for i, m := range mediaTracks {
-		init.Tracks = append(init.Tracks, &fmp4.InitTrack{ID: i + 1, TimeScale: mediaTimescale, Codec: m.codec})
+		headers[i] = cmaf.Recorded.NewTrack(m.video, mediaTimescale, m.entry)
+		headers[i].ID = uint32(i + 1)
 	}
-	var b seekablebuffer.Buffer
-	if err := init.Marshal(&b); err != nil {
-		return fmt.Errorf("encode the init segment: %w", err)
-	}
-	_, err := w.Write(b.Bytes())
+	_, err := w.Write(cmaf.Recorded.Segment(headers...))
 	return err
 }

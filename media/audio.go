@@ -1,14 +1,14 @@
 package media
 
 import (
-	"encoding/binary"
 	"errors"
 	"fmt"
 	"slices"
 
 	"github.com/bluenviron/mediacommon/v2/pkg/bits"
 	"github.com/bluenviron/mediacommon/v2/pkg/codecs/opus"
-	"github.com/bluenviron/mediacommon/v2/pkg/formats/mp4/codecs"
+
+	"github.com/moqmesh/moqmesh/internal/media/cmaf"
 )
 
 // audioFormat is a codec of sound with its configuration, which is carried as it came.
@@ -29,17 +29,9 @@ func (a audioFormat) track(timescale uint32) (*Track, error) {
 	case len(a.config) > maxParameters:
 		return nil, errParameters
 	}
-	fixed := make([]byte, audioEntry) // ISO/IEC 14496-12, section 12.2.3
-	fixed[7], fixed[17], fixed[19] = 1, byte(a.channels), 16
-	if a.rate < 1<<16 {
-		binary.BigEndian.PutUint16(fixed[24:], uint16(a.rate))
-	}
-	init, err := libraryInit(timescale, &codecs.Opus{ChannelCount: 2}) // all but the entry is the same for each codec
-	if err != nil {
-		return nil, err
-	}
-	init = rewrite(init, stsdPath, func(stsd []byte) []byte { return slices.Concat(stsd[:8], box(a.entry, fixed, a.config)) })
-	return &Track{Codec: a.codec, Timescale: timescale, SampleRate: a.rate, Channels: a.channels, Description: a.description, Init: init}, nil
+	t := &Track{Codec: a.codec, Timescale: timescale, SampleRate: a.rate, Channels: a.channels, Description: a.description}
+	t.setEntry(cmaf.AudioEntry(a.entry, a.channels, a.rate, a.config))
+	return t, nil
 }
 
 // The object types of an esds box (ISO/IEC 14496-1, table 5).

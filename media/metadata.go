@@ -35,20 +35,9 @@ func vuiAspect(idc uint8, width, height uint16) Ratio {
 	return Ratio{int(width), int(height)}
 }
 
-// setBox replaces or adds a box in the sample entry of a video track.
-func (t *Track) setBox(name string, content []byte) {
-	t.Init = rewriteVideoEntry(t.Init, func(inside []byte) []byte {
-		if child(inside, name) == nil {
-			return append(bytes.Clone(inside), box(name, content)...)
-		}
-		return rewrite(inside, []string{name}, func([]byte) []byte { return content })
-	})
-}
-
 // setPixelAspect writes a pasp box, and the width to show into tkhd (ISO/IEC 14496-12, sections 12.1.4 and 8.3.2). Square pixels
 // are stated only to overrule the parameter sets.
 func (t *Track) setPixelAspect(r Ratio) {
-	const tkhdWidth = 76
 	if r.Width <= 0 || r.Height <= 0 || r.Width == r.Height && t.PixelAspect == (Ratio{}) {
 		return
 	}
@@ -57,8 +46,8 @@ func (t *Track) setPixelAspect(r Ratio) {
 		return
 	}
 	t.PixelAspect = r
+	t.header.Placement.Width = uint32(width * (1 << 16))
 	t.setBox("pasp", binary.BigEndian.AppendUint64(nil, uint64(r.Width)<<32|uint64(r.Height)))
-	t.Init = setFields(t.Init, tkhdPath, tkhdWidth, uint32(width*(1<<16)))
 }
 
 // displaySize is the size of a frame in square pixels; zero = its coded size.
@@ -86,7 +75,7 @@ func (t *Track) setColour(c Colour) {
 	parts, points := strings.Split(t.Codec, "."), fmt.Sprintf("%02d.%02d.%02d", c.Primaries, c.Transfer, c.Matrix)
 	switch parts[0] {
 	case "vp09":
-		vpcC := bytes.Clone(inner(t.Init, "vpcC"))
+		vpcC := bytes.Clone(t.header.VideoBox("vpcC"))
 		if len(vpcC) < vpcCSize {
 			return
 		}
@@ -141,13 +130,14 @@ func (c Colour) space() *colorSpace {
 // language is carried, and nothing of an unknown one.
 func (s *Stream) SetLanguage(code string) { s.language = code }
 
-// setLanguage writes mdhd, which has the three letters of ISO 639-2/T in 5 bits each (ISO/IEC 14496-12, section 8.4.2).
+// setLanguage sets the language of a code, if ISO 639-2/T has it, as an mdhd requires (ISO/IEC 14496-12, section 8.4.2).
 func (t *Track) setLanguage(code string) {
-	const mdhdLanguage, longest = 20, 35
+	const longest = 35
 	base, confidence := language.Make(code[:min(len(code), longest)]).Base()
-	if c := base.ISO3(); confidence == language.Exact && len(c) == 3 {
+	if confidence == language.Exact && len(base.ISO3()) == 3 {
 		t.Language = base.String()
-		t.Init = setFields(t.Init, mdhdPath, mdhdLanguage, uint32(c[0]&31)<<26|uint32(c[1]&31)<<21|uint32(c[2]&31)<<16)
+		t.header.Language = t.Language
+		t.writeInit()
 	}
 }
 

@@ -8,6 +8,8 @@ import (
 
 	"github.com/bluenviron/mediacommon/v2/pkg/codecs/h264"
 	"github.com/bluenviron/mediacommon/v2/pkg/formats/mp4/codecs"
+
+	"github.com/moqmesh/moqmesh/internal/media/cmaf"
 )
 
 // The sizes of the fixed fields of sample entries.
@@ -180,7 +182,7 @@ func (c VideoCodec) parameterSets(config []byte) (units [][]byte, lengthSize int
 	return units, int(config[at]&3) + 1
 }
 
-// setVideo describes the track. A config that is not nil replaces the one that the library builds of the first parameter sets.
+// setVideo describes the track. A config that is not nil replaces the one that is built of the first parameter sets.
 func (e *sampleEntry) setVideo(codec codecs.Codec, name string, config []byte) error {
 	t, err := newTrack(e.timescale, codec)
 	if err != nil {
@@ -190,20 +192,9 @@ func (e *sampleEntry) setVideo(codec codecs.Codec, name string, config []byte) e
 	if config != nil {
 		t.Description, display = config, slices.Concat(box(name, config), display)
 	}
-	t.Init = rewriteVideoEntry(t.Init, func(inside []byte) (out []byte) {
-		for name, content := range boxes(inside) {
-			if own := child(display, name); own != nil {
-				content = own
-			}
-			out = append(out, box(name, content)...)
-		}
-		for name, content := range boxes(display) {
-			if child(inside, name) == nil {
-				out = append(out, box(name, content)...)
-			}
-		}
-		return out
-	})
+	for name, content := range boxes(display) {
+		t.setBox(name, content)
+	}
 	t.setColour(vp9Colour(child(display, "vpcC")))
 	if colr := child(display, "colr"); colr != nil {
 		t.setColour(t.Colour) // in case this box says nothing
@@ -249,22 +240,16 @@ func (e *sampleEntry) unpack(s *Sample) error {
 
 // assume describes the track without a sample, for a recording: it keeps the entry as it is.
 func (e *sampleEntry) assume() error {
-	codec := codecs.Codec(&codecs.Opus{ChannelCount: 2}) // all but the entry is the same for each codec of a kind
-	if e.format != nil {
-		f := fields{b: e.content}
-		f.take(24)
-		codec = &codecs.VP9{Width: int(f.uint(2)), Height: int(f.uint(2)), BitDepth: 8}
+	entry, video := box(e.name, e.content), e.format != nil
+	if width, _ := cmaf.EntrySize(entry); video && width == 0 {
+		return errors.New("neither parameter sets nor a width")
 	}
-	init, err := libraryInit(e.timescale, codec)
-	if err != nil {
-		return err
-	}
-	entry := box(e.name, e.content)
 	if e.lengthSize != 0 && e.lengthSize != 4 {
 		return errors.New("neither parameter sets nor NAL lengths of 4 bytes")
 	}
-	init = rewrite(init, stsdPath, func(stsd []byte) []byte { return slices.Concat(stsd[:8], entry) })
-	if e.track = (&Track{Video: e.format != nil, Codec: e.name, Timescale: e.timescale, Init: init}); e.track.Video {
+	e.track = &Track{Video: video, Codec: e.name, Timescale: e.timescale}
+	e.track.setEntry(entry)
+	if video {
 		e.track.orient(e.tkhd)
 	} else {
 		e.track.setLanguage(e.language)

@@ -8,6 +8,8 @@ import (
 	"slices"
 	"strings"
 
+	"github.com/moqmesh/moqmesh/internal/media/cmaf"
+
 	"github.com/moqmesh/moqmesh/internal/media/silence"
 )
 
@@ -92,12 +94,12 @@ func family(t *Track) string {
 }
 
 func (r *Recorder) moov(track func(*slot) *Track) []byte {
-	var inits [][]byte
-	var timescales []uint32
-	for _, s := range r.slots {
-		inits, timescales = append(inits, track(s).Init), append(timescales, s.first.Timescale)
+	headers := make([]cmaf.TrackHeader, len(r.slots))
+	for i, s := range r.slots {
+		headers[i] = track(s).header
+		headers[i].ID, headers[i].Timescale = uint32(i+1), s.first.Timescale
 	}
-	return joinInits(inits, timescales)
+	return cmaf.Recorded.Segment(headers...)
 }
 
 func (r *Recorder) writeHead() error {

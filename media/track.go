@@ -13,6 +13,8 @@ import (
 	"github.com/bluenviron/mediacommon/v2/pkg/codecs/h264"
 	"github.com/bluenviron/mediacommon/v2/pkg/codecs/h265"
 	"github.com/bluenviron/mediacommon/v2/pkg/formats/mp4/codecs"
+
+	"github.com/moqmesh/moqmesh/internal/media/cmaf"
 )
 
 const (
@@ -45,6 +47,8 @@ type Track struct {
 	Description []byte
 	// Init is the head (ftyp and moov) of an MP4 with this track alone.
 	Init []byte
+
+	header cmaf.TrackHeader // what Init encodes
 
 	profile    string // of H.264 or H.265, with chroma format and bit depth
 	interlaced bool   // frames of H.264 may come as two fields
@@ -129,11 +133,7 @@ func rescale(n, from, to int64) int64 { return n/from*to + n%from*to/from }
 
 // newTrack describes a track of pictures.
 func newTrack(timescale uint32, codec codecs.Codec) (*Track, error) {
-	init, err := libraryInit(timescale, codec)
-	if err != nil {
-		return nil, err
-	}
-	t := &Track{Video: true, Timescale: timescale, Init: init}
+	t := &Track{Video: true, Timescale: timescale}
 	switch c := codec.(type) {
 	case *codecs.H264:
 		var sps h264.SPS
@@ -142,7 +142,8 @@ func newTrack(timescale uint32, codec codecs.Codec) (*Track, error) {
 		}
 		t.Codec = "avc1." + hex.EncodeToString(c.SPS[1:4])
 		t.Width, t.Height, t.FrameRate = sps.Width(), sps.Height(), sps.FPS()
-		t.Description = inner(t.Init, "avcC")
+		t.Description = cmaf.AVCConfig(c.SPS, c.PPS)
+		t.setVideoEntry("avc1", "avcC", t.Description)
 		t.interlaced, t.reorder = !sps.FrameMbsOnlyFlag, reorderOf(&sps)
 		t.profile = fmt.Sprint(H264, sps.ProfileIdc, sps.ChromaFormatIdc, sps.BitDepthLumaMinus8, sps.FrameMbsOnlyFlag)
 		if v := sps.VUI; v != nil {
@@ -156,7 +157,8 @@ func newTrack(timescale uint32, codec codecs.Codec) (*Track, error) {
 		}
 		t.Codec = hevcName(c.SPS)
 		t.Width, t.Height, t.FrameRate = sps.Width(), sps.Height(), sps.FPS()
-		t.Description = inner(t.Init, "hvcC")
+		t.Description = cmaf.HEVCConfig(c.VPS, c.SPS, c.PPS, &sps)
+		t.setVideoEntry("hvc1", "hvcC", t.Description)
 		for _, n := range sps.MaxNumReorderPics {
 			t.reorder = max(t.reorder, int(min(n, maxReorder)))
 		}
@@ -176,12 +178,15 @@ func newTrack(timescale uint32, codec codecs.Codec) (*Track, error) {
 		}
 		t.Codec = fmt.Sprintf("av01.%d.%02d%s.%02d", head.SeqProfile, head.SeqLevelIdx[0], tier, head.ColorConfig.BitDepth)
 		t.Width, t.Height = head.Width(), head.Height()
-		t.Description = inner(t.Init, "av1C")
+		obu, _ := av1.Bitstream{c.SequenceHeader}.Marshal() // it only reads the first byte, which was just parsed
+		t.Description = cmaf.AV1Config(obu, &head)
+		t.setVideoEntry("av01", "av1C", t.Description)
 		v := head.ColorConfig
 		t.setColour(Colour{uint8(v.ColorPrimaries), uint8(v.TransferCharacteristics), uint8(v.MatrixCoefficients), v.ColorRange})
 	case *codecs.VP9:
 		t.Codec = fmt.Sprintf("vp09.%02d.%d.%02d", c.Profile, vp9Level(c.Width*c.Height), c.BitDepth)
 		t.Width, t.Height = c.Width, c.Height
+		t.setVideoEntry("vp09", "vpcC", cmaf.VP9Config(c.Profile, c.BitDepth, c.ChromaSubsampling, c.ColorRange))
 	}
 	return t, nil
 }
@@ -213,16 +218,4 @@ func hevcName(sps []byte) string {
 		name += fmt.Sprintf(".%X", c)
 	}
 	return name
-}
-
-// inner is the content of a box that describes a codec, deep in an init that we have written: there the name occurs once.
-func inner(init []byte, name string) []byte {
-	i := bytes.Index(init, []byte(name))
-	if i < 4 {
-		return nil
-	}
-	for _, content := range boxes(init[i-4:]) {
-		return content
-	}
-	return nil
 }

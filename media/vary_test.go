@@ -9,6 +9,7 @@ import (
 	"slices"
 	"testing"
 
+	"github.com/moqmesh/moqmesh/internal/media/cmaf"
 	"github.com/moqmesh/moqmesh/internal/test/testpack"
 )
 
@@ -30,10 +31,11 @@ func varyMP4(t *testing.T, rnd *rand.Rand, c *collector) []byte {
 	t.Helper()
 	video, audio := c.tracks[0], c.tracks[1]
 	lengthSize := 2 + 2*rnd.IntN(2)
-	init := rewriteVideoEntry(video.Init, func(inside []byte) []byte {
-		return rewrite(inside, []string{"avcC"}, func(b []byte) []byte { return slices.Concat(b[:4], []byte{0xFB + byte(lengthSize)}, b[5:]) })
-	})
-	out := joinInits([][]byte{init, audio.Init}, []uint32{video.Timescale, audio.Timescale})
+	pictures, sound := video.header, audio.header
+	avcC := video.Description
+	pictures.SetVideoBox("avcC", slices.Concat(avcC[:4], []byte{0xFB + byte(lengthSize)}, avcC[5:]))
+	sound.ID = 2
+	out := cmaf.Recorded.Segment(pictures, sound)
 	left := [][]Sample{slices.Clone(c.samples[video]), c.samples[audio]}
 	for i, s := range left[0] {
 		units, err := H264.Split(s.Payload)

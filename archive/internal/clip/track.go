@@ -28,14 +28,6 @@ const (
 	maxSilence = time.Hour
 )
 
-// sample is what the tables of an MP4 say about a frame or packet.
-type sample struct {
-	dts    int64
-	offset int32 // of its presentation time
-	size   uint32
-	key    bool
-}
-
 // piece is the samples of one group that a clip has. In the MP4 it is a chunk.
 type piece struct {
 	blocks  []*block
@@ -62,7 +54,7 @@ type track struct {
 	joined  bool   // that is not of the first part
 	earlier int    // how many samples came before it
 
-	samples      []sample
+	samples      []cmaf.ListedSample
 	lastDuration uint32
 	filler       silence.Filler
 	silence      int // bytes
@@ -215,7 +207,7 @@ func (t *track) takes(s cmaf.Sample, from time.Duration, first bool) bool {
 	if t.init.Video {
 		return s.Key || !first || len(t.samples) > t.earlier
 	}
-	overlaps := len(t.samples) > 0 && s.DTS <= t.samples[len(t.samples)-1].dts
+	overlaps := len(t.samples) > 0 && s.DTS <= t.samples[len(t.samples)-1].DTS
 	return !overlaps && t.scale.Time(s.DTS+int64(s.Duration)) > from-preRoll
 }
 
@@ -223,13 +215,14 @@ func (t *track) takes(s cmaf.Sample, from time.Duration, first bool) bool {
 func (t *track) add(s found) {
 	dts := s.DTS
 	if n := len(t.samples); n > 0 {
-		dts = min(max(dts, t.samples[n-1].dts+1), t.samples[n-1].dts+math.MaxInt32)
+		dts = min(max(dts, t.samples[n-1].DTS+1), t.samples[n-1].DTS+math.MaxInt32)
 	}
 	if t.joined && t.init.Video && dts > s.DTS && dts <= s.PTS { // an encoder with more B-frames decodes earlier than the one before
 		s.DTS = dts
 	}
 	offset := int32(min(max(s.PTS-s.DTS, math.MinInt32), math.MaxInt32))
-	t.samples, t.lastDuration = append(t.samples, sample{dts, offset, uint32(s.size), s.Key}), max(s.Duration, 1)
+	t.samples = append(t.samples, cmaf.ListedSample{DTS: dts, Offset: offset, Size: uint32(s.size), Key: s.Key})
+	t.lastDuration = max(s.Duration, 1)
 }
 
 // presented returns the time from the first sample that is shown to the end of the last.
@@ -237,9 +230,9 @@ func (t *track) presented() (start, end time.Duration) {
 	if len(t.samples) == 0 {
 		return 0, math.MinInt64
 	}
-	first, last := t.samples[0].dts+int64(t.samples[0].offset), int64(math.MinInt64)
+	first, last := t.samples[0].DTS+int64(t.samples[0].Offset), int64(math.MinInt64)
 	for _, s := range t.samples {
-		last = max(last, s.dts+int64(s.offset))
+		last = max(last, s.DTS+int64(s.Offset))
 	}
 	return t.scale.Time(first), t.scale.Time(last + int64(t.lastDuration))
 }

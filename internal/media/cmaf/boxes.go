@@ -1,5 +1,6 @@
-// Package cmaf reads and writes the fragmented MP4 in which broadcasts carry video and audio (ISO/IEC 14496-12). It trusts no
-// size or count in its input.
+// Package cmaf reads the fragmented MP4 in which broadcasts carry video and audio (ISO/IEC 14496-12). It trusts no size or count in
+// its input. It is also the only writer of MP4: of init segments ([Style]), of fragments ([AppendFragment]) and of the heads of
+// progressive files ([ProgressiveHead]).
 package cmaf
 
 import (

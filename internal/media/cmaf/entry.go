@@ -25,6 +25,16 @@ func (i *Init) entryBoxes() []byte {
 	return i.Entry[min(audioFields, len(i.Entry)):]
 }
 
+// Size returns the width and height in the sample entry of video.
+func (i *Init) Size() (width, height int) { return EntrySize(i.Entry) }
+
+// EntrySize returns the width and height in a visual sample entry, which is a whole box.
+func EntrySize(entry []byte) (width, height int) {
+	f := fields{b: entry}
+	f.uint(32)
+	return int(f.uint(2)), int(f.uint(2))
+}
+
 // Audio returns the sample rate and the channels as the sample entry of audio has them. A codec's own configuration overrides both.
 func (i *Init) Audio() (rate, channels int) {
 	f := fields{b: i.Entry}

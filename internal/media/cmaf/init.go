@@ -47,6 +47,30 @@ func ParseInit(b []byte) (*Init, error) {
 	return init, nil
 }
 
+// Header describes the track for another file.
+func (i *Init) Header() TrackHeader {
+	return TrackHeader{
+		ID: i.ID, Video: i.Video, Timescale: i.Timescale, Language: i.Language, Entry: i.Entry, Placement: PlacementOf(Child(i.Trak, "tkhd")),
+	}
+}
+
+// PlacementOf reads the content of a tkhd. One that is too short places its track upright.
+func PlacementOf(tkhd []byte) (p Placement) {
+	const idAndReserved = 16
+	f, size, _ := fullBox(tkhd)
+	f.uint(3*size + idAndReserved) // with its two times and its duration
+	p.Layer, p.AlternateGroup, p.Volume = uint16(f.uint(2)), uint16(f.uint(2)), uint16(f.uint(2))
+	f.uint(2)
+	for i := range p.Matrix {
+		p.Matrix[i] = f.uint32()
+	}
+	p.Width, p.Height = f.uint32(), f.uint32()
+	if f.short {
+		return Placement{Matrix: identity}
+	}
+	return p
+}
+
 // afterTimes returns the field that follows the times of creation and change: the timescale of an mdhd, the ID of a tkhd.
 func afterTimes(b []byte) uint32 {
 	f, size, _ := fullBox(b)
