@@ -97,21 +97,31 @@ func (e *Encoder) firstPictures(ctx context.Context) ([]Sample, error) {
 	return pictures, nil
 }
 
+const usualFrameRate, highestFrameRate = 30, 120
+
+// StatedFrameRate returns the frame rate that the catalog gives a track, or the usual one if that is missing or implausible.
+func StatedFrameRate(t container.Track) float64 {
+	if t.FrameRate < 1 || t.FrameRate > highestFrameRate {
+		return usualFrameRate
+	}
+	return t.FrameRate
+}
+
+// FrameRate returns the frame rate that Prepare has found; 0 for audio.
+func (e *Encoder) FrameRate() float64 { return e.input.FrameRate }
+
 // frameRate is the rate by which an encoder divides its bitrate among pictures. Too low a one would exceed the bitrate, so a
 // source that does not state its rate, as from a browser, counts as having 30 frames a second or more.
 func frameRate(t container.Track, pictures []Sample) float64 {
-	const usual, highest, tolerance = 30, 120, 1.25
-	rate := t.FrameRate
-	if rate < 1 || rate > highest {
-		rate = usual
-	}
+	const tolerance = 1.25
+	rate := StatedFrameRate(t)
 	var steps []int64
 	for i := 1; i < len(pictures); i++ {
 		steps = append(steps, pictures[i].DTS-pictures[i-1].DTS)
 	}
 	if slices.Sort(steps); len(steps) > 0 {
-		if measured := float64(t.Parsed.Timescale) / float64(steps[len(steps)/2]); measured > tolerance*rate && measured < tolerance*highest {
-			return usual * math.Ceil(measured/tolerance/usual) // rounded, so that all workers make the same init segment
+		if measured := float64(t.Parsed.Timescale) / float64(steps[len(steps)/2]); measured > tolerance*rate && measured < tolerance*highestFrameRate {
+			return usualFrameRate * math.Ceil(measured/tolerance/usualFrameRate) // rounded, so that all workers make the same init segment
 		}
 	}
 	return rate

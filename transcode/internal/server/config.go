@@ -49,12 +49,24 @@ type FFmpeg struct {
 
 // Limits bound what broadcasts can make the worker use.
 type Limits struct {
-	Broadcasts  int          `key:"broadcasts" help:"watched broadcasts that the worker takes at once, which accounts share; 0 = one for each core"`
+	Megapixels  int          `key:"megapixels" help:"millions of pixels a second that all ffmpeg processes together decode and encode, which accounts share; 0 = 150 for each core, or for each of limits.broadcasts if that is more"`
+	Broadcasts  int          `key:"broadcasts" help:"broadcasts that the worker encodes at once, which accounts share; 0 = as many as fit into limits.megapixels"`
 	Memory      config.Bytes `key:"ffmpeg_memory" help:"memory of each ffmpeg, on Linux; 0 = no limit"`
 	TotalMemory config.Bytes `key:"ffmpeg_total_memory" help:"memory of all ffmpeg processes together, which accounts share; 0 = two thirds of the worker's memory"`
 }
 
-func (l Limits) places() int { return cmp.Or(l.Broadcasts, runtime.GOMAXPROCS(0)) }
+const (
+	// megapixelsPerCore lies between what a core of our slowest and of our fastest machine does in a second: 90 and 200.
+	megapixelsPerCore = 150
+	maxMegapixels     = 1_000_000
+)
+
+// pixelRate returns the pixels a second for all ffmpeg processes. A worker that is set to more broadcasts than it has cores, as
+// with a hardware encoder, counts as having that many.
+func (l Limits) pixelRate() int64 {
+	cores := min(max(runtime.GOMAXPROCS(0), l.Broadcasts), maxMegapixels)
+	return 1e6 * int64(cmp.Or(l.Megapixels, megapixelsPerCore*cores))
+}
 
 // encoderMemory returns the bytes for all ffmpeg processes, given those for the whole transcoder.
 func (l Limits) encoderMemory(budget int64) int64 {
@@ -102,6 +114,7 @@ func (c Config) Validate() config.Problems {
 	for _, path := range c.FFmpeg.Allow {
 		found.AddIf(!filepath.IsAbs(path), "ffmpeg.allow", "found %q, want an absolute path", path)
 	}
+	found.AddIf(c.Limits.Megapixels < 0 || c.Limits.Megapixels > maxMegapixels, "limits.megapixels", "want 1 to %d, or 0", maxMegapixels)
 	found.AddIf(c.Limits.Broadcasts < 0, "limits.broadcasts", "want at least 1, or 0")
 	found.AddIf(c.Limits.Memory != 0 && c.Limits.Memory < 128<<20, "limits.ffmpeg_memory", "want at least 128MiB, or 0")
 	found.AddIf(c.Limits.TotalMemory != 0 && c.Limits.TotalMemory < 32<<20, "limits.ffmpeg_total_memory", "want at least 32MiB, or 0")

@@ -65,13 +65,13 @@ func New(ctx context.Context, cfg Config, log *slog.Logger) (_ *Server, err erro
 		return nil, err
 	}
 	s.worker = worker.New(worker.Config{
-		Origin: s.link.Origin, Program: program.Program, Ladder: steps, Cost: cfg.Cost, Places: cfg.Limits.places(),
+		Origin: s.link.Origin, Program: program.Program, Ladder: steps, Cost: cfg.Cost, Slots: cfg.Limits.Broadcasts, Pixels: cfg.Limits.pixelRate(),
 		Memory: s.memory, Linger: cfg.Linger, Select: s.selects, Meter: s.meter, Shortages: &s.shortages, Log: log,
 	})
 	if s.member, err = member.New(ctx, cfg.Member, s.asMember(log)); err != nil {
 		return nil, err
 	}
-	log.Info("transcoder started", "limit", cfg.Limits.places(), "bytes", s.memory, "cost", cfg.Cost)
+	log.Info("transcoder started", "limit", cfg.Limits.pixelRate(), "bytes", s.memory, "cost", cfg.Cost)
 	s.expiry = expiry.Watch{Log: log, List: s.link.Credentials}
 	monitoring := httpserve.Monitoring(func(context.Context) error { return s.ready() }, append(s.collectors(), s.expiry)...)
 	s.ports, err = httpserve.Listen(ctx, log, httpserve.InternalPort(cfg.InternalListen, monitoring))

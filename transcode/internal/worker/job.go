@@ -23,7 +23,7 @@ type job struct {
 	candidates []*candidate
 	renditions []*rendition
 	published  []byte
-	evictedAt  time.Time // when it last lost a rendition for lack of memory
+	evictedAt  time.Time // when it last lost a rendition to another account
 }
 
 func newJob(o *offer, catalog *moq.TrackWriter) *job {
@@ -120,6 +120,7 @@ func (j *job) update(l feed.Listing, plans []plan, launch launcher) {
 		return true
 	})
 	j.candidates = candidatesFor(plans, j.candidates)
+	j.noteLoadsLocked()
 	j.admitLocked(launch)
 	j.publishLocked()
 }

@@ -29,7 +29,9 @@ type reservation struct {
 	spare bool
 	// heldDown is set if the reservation may not evict those of other accounts.
 	heldDown bool
-	evict    func() // called at most once, by whoever needs the room; it must not block
+	// watched is set while its encoder runs. It is guarded by the mutex of the memory.
+	watched bool
+	evict   func() // called at most once, by whoever needs the room; it must not block
 }
 
 func newMemory(limit int64, lowChanged func()) *memory {
@@ -67,12 +69,15 @@ func (m *memory) fitsLocked(r *reservation) bool {
 }
 
 // sparesToEvictLocked returns the newest spares of an account that make room for its reservation, or nil if all would not.
+// Those that nobody watches come first.
 func (m *memory) sparesToEvictLocked(r *reservation) (chosen []*reservation) {
 	missing := m.pool.Used() + r.bytes - m.limit
-	for _, spare := range slices.Backward(m.spares) {
-		if missing > 0 && spare.account == r.account {
-			chosen = append(chosen, spare)
-			missing -= spare.bytes
+	for _, watched := range []bool{false, true} {
+		for _, spare := range slices.Backward(m.spares) {
+			if missing > 0 && spare.account == r.account && spare.watched == watched {
+				chosen = append(chosen, spare)
+				missing -= spare.bytes
+			}
 		}
 	}
 	if missing > 0 {
@@ -92,6 +97,13 @@ func (m *memory) grow(r *reservation, bytes int64) {
 		r.bytes = bytes
 		return m.pool.Grow(r.account, r, more)
 	})
+}
+
+// setWatched notes whether the encoder of a reservation runs.
+func (m *memory) setWatched(r *reservation, watched bool) {
+	m.mu.Lock()
+	defer m.mu.Unlock()
+	r.watched = watched
 }
 
 // release ends a reservation. It can be called again.

@@ -19,17 +19,22 @@ type offer struct {
 	start        func(*job)
 	stop         context.CancelFunc // ends its job
 	versions     atomic.Uint64      // of the catalog, through all jobs
+	// largestLoad is the pixel rate of the largest rendition that a job has planned. It outlasts the job, or relays would move
+	// the catalog back and forth between this worker and one that has room.
+	largestLoad atomic.Int64
 
 	// Guarded by worker.mu:
-	source  *moq.Broadcast
-	job     *job   // nil = the offer is idle
-	price   uint64 // as announced
-	evicted bool   // another account has taken its slot
+	source   *moq.Broadcast
+	job      *job      // nil = the offer is idle
+	encoders int       // that are running
+	price    uint64    // as announced
+	pricedAt time.Time // when price was announced
+	evicted  bool      // another account has taken its slot
 }
 
 func (w *Worker) announce(ctx context.Context, path, stream string, source *moq.Broadcast, price uint64) *offer {
 	ctx, cancel := context.WithCancel(ctx)
-	o := &offer{worker: w, path: path, stream: stream, source: source, price: price, stop: cancel}
+	o := &offer{worker: w, path: path, stream: stream, source: source, price: price, pricedAt: time.Now(), stop: cancel}
 	o.start = func(j *job) { w.jobs.Go(func() { j.run(ctx) }) }
 	o.broadcast = moq.NewBroadcast(w.cfg.Origin.Cache(), o)
 	o.announcement = w.cfg.Origin.PublishAt(transcoded.Path(path), o.broadcast, price)
@@ -47,14 +52,14 @@ func (o *offer) withdrawLocked() {
 	o.stop()
 }
 
-// setPriceLocked sets the price of an idle offer. One with a job has the normal price, or relays would move it to the next
-// worker that gets a free slot, and interrupt its viewers.
-func (o *offer) setPriceLocked(price uint64) {
-	if o.job != nil {
+// setPriceLocked sets the price of an offer without encoders. One with an encoder has the normal price, or relays would move it
+// to the next worker that gets room, and interrupt its viewers.
+func (o *offer) setPriceLocked(now time.Time, price uint64) {
+	if o.encoders > 0 {
 		price = o.worker.cfg.Cost
 	}
 	if price != o.price {
-		o.price = price
+		o.price, o.pricedAt = price, now
 		o.announcement.SetCost(price)
 	}
 }
@@ -89,11 +94,9 @@ func (o *offer) open(track *moq.TrackWriter) error {
 	case key.Name != catalog.HangTrack:
 		return moq.ErrNotFound
 	}
-	if !w.takeSlotLocked(time.Now(), o) { // the request has crossed the withdrawal
-		w.Refused.Add(1)
-		return moq.ErrUnroutable
-	}
 	o.job = newJob(o, track)
+	w.Jobs.Add(1)
+	o.reviewPrice()
 	o.start(o.job)
 	return nil
 }
@@ -101,7 +104,7 @@ func (o *offer) open(track *moq.TrackWriter) error {
 // Fetch has no groups but those that were encoded, which are in the cache.
 func (*offer) Fetch(moq.TrackKey, *moq.GroupWriter, uint64, uint8) (cancel func()) { return nil }
 
-// release frees the slot of the job, unless its catalog has just been requested again.
+// release ends the job, unless its catalog has just been requested again.
 func (o *offer) release(force bool) bool {
 	o.worker.mu.Lock()
 	defer o.worker.mu.Unlock()
@@ -109,6 +112,14 @@ func (o *offer) release(force bool) bool {
 		return false
 	}
 	o.job = nil
-	o.worker.releaseSlotLocked(time.Now(), o)
+	o.worker.Jobs.Add(-1)
+	o.reviewPrice()
 	return true
+}
+
+// reviewPrice follows the start or end of a job, on which the surcharge for low memory depends.
+func (o *offer) reviewPrice() {
+	if o.worker.memory.low() {
+		o.worker.Review()
+	}
 }

@@ -24,16 +24,20 @@ const (
 
 // rendition runs the encoder of one plan while it has subscribers.
 type rendition struct {
-	job      *job
-	plan     plan
-	stop     func()            // ends the rendition, and frees its memory
-	measured func(bytes int64) // takes what its ffmpeg uses
+	job       *job
+	plan      plan
+	candidate *candidate // that it was started for; its figures are guarded by job.mu
+	reserved  *reservation
+	evict     func()            // ends the rendition, since another account needs its pixels a second
+	stop      func()            // ends the rendition, and frees its memory
+	measured  func(bytes int64) // takes what its ffmpeg uses
 
 	failures int // in a row
 	failedAt time.Time
 
 	// Guarded by job.mu:
 	preparing bool   // the first attempt has not ended
+	encoding  bool   // its encoder counts against the worker's capacity, or is about to
 	track     *track // nil = it is not in the catalog
 }
 
@@ -57,6 +61,7 @@ func (r *rendition) run(ctx context.Context, source *moq.Broadcast) {
 				r.list(nil)
 				continue
 			}
+			r.job.noteFrameRate(r.candidate, e.FrameRate())
 		}
 		t := &track{Track: e.Format, requested: make(chan struct{})}
 		t.Name = r.plan.origin.Name + "." + strings.ToLower(rand.Text()[:8])
@@ -67,6 +72,9 @@ func (r *rendition) run(ctx context.Context, source *moq.Broadcast) {
 		}
 		if r.list(nil); t.writer != nil {
 			t.writer.Abort(endReason(ctx))
+		}
+		if errors.Is(err, errNoRoom) { // the job starts it again when there is room
+			return
 		}
 	}
 }
@@ -104,7 +112,7 @@ func (r *rendition) serve(ctx context.Context, e *encode.Encoder, t *track) erro
 		}
 		switch err := r.encodeWhileWanted(ctx, e, t.writer); {
 		case errors.Is(err, errUnwanted):
-		case err == nil, errors.Is(err, encode.ErrFormatChanged), r.recentFailures()+1 >= maxFailures:
+		case err == nil, errors.Is(err, encode.ErrFormatChanged), errors.Is(err, errNoRoom), r.recentFailures()+1 >= maxFailures:
 			return err
 		default:
 			r.pause(ctx, err)
@@ -117,10 +125,13 @@ var errUnwanted = errors.New("no subscribers")
 
 func (r *rendition) encodeWhileWanted(ctx context.Context, e *encode.Encoder, to *moq.TrackWriter) error {
 	j, cfg := r.job, r.job.worker.cfg
+	release, err := r.takeCapacity()
+	if err != nil {
+		return err
+	}
+	defer release()
 	cfg.Log.Debug("encoder started", "broadcast", j.path, "track", r.plan.origin.Name)
 	defer cfg.Meter(j.path, j.stream, r.plan.origin.Name)()
-	j.worker.Encoders.Add(1)
-	defer j.worker.Encoders.Add(-1)
 	defer to.Idle() // or the next subscriber would begin with an old group
 	var watching sync.WaitGroup
 	defer watching.Wait()
@@ -131,6 +142,32 @@ func (r *rendition) encodeWhileWanted(ctx context.Context, e *encode.Encoder, to
 		stop(errUnwanted)
 	})
 	return e.Run(ctx, to)
+}
+
+// takeCapacity counts the encoder against the worker's limits until release is called, or returns errNoRoom.
+func (r *rendition) takeCapacity() (release func(), err error) {
+	j := r.job
+	j.mu.Lock()
+	l := j.loadLocked(r.candidate)
+	j.mu.Unlock()
+	l.evict = r.evict
+	r.setEncoding(true)
+	stop, err := j.worker.startEncoder(time.Now(), j.offer, l)
+	if err != nil {
+		r.setEncoding(false)
+		return nil, err
+	}
+	return func() {
+		stop()
+		r.setEncoding(false)
+	}, nil
+}
+
+func (r *rendition) setEncoding(encoding bool) {
+	r.job.worker.memory.setWatched(r.reserved, encoding)
+	r.job.mu.Lock()
+	defer r.job.mu.Unlock()
+	r.encoding = encoding
 }
 
 func (r *rendition) recentFailures() int {

@@ -75,7 +75,7 @@ func (s studio) price(name string) uint64 {
 
 func TestAccountsShareTheSlots(t *testing.T) {
 	t.Parallel()
-	s := newStudio(t, func(c *Config) { c.Places = 2 })
+	s := newStudio(t, func(c *Config) { c.Slots = 2 })
 	oldest := s.publish("a/1", plain)
 	for _, name := range []string{"a/2", "a/3", "b/1", "b/2"} {
 		s.publish(name, plain)
@@ -94,8 +94,8 @@ func TestAccountsShareTheSlots(t *testing.T) {
 	})
 	oldest.step()
 	kept.awaitGroups(t, 2)
-	if jobs, evicted := s.Jobs.Load(), s.Evicted.Load(); jobs != 2 || evicted != 1 {
-		t.Errorf("%d jobs and %d evictions, want 2 and 1", jobs, evicted)
+	if jobs, evicted := s.Encoded.Load(), s.Evicted.Load(); jobs != 2 || evicted != 1 {
+		t.Errorf("%d broadcasts and %d evictions, want 2 and 1", jobs, evicted)
 	}
 	oldest.end()
 	await(t, "the normal price", func() bool { return s.price("a/2") == 1 && s.price("b/2") == 1 })
@@ -104,18 +104,19 @@ func TestAccountsShareTheSlots(t *testing.T) {
 // A request that was sent while the worker had room must not evict anything, since another worker may be free.
 func TestRequestAtTheOldPriceEvictsNothing(t *testing.T) {
 	t.Parallel()
-	w := New(Config{Places: 2, Memory: 1 << 30, Log: newStudio(t, nil).cfg.Log})
+	w := New(Config{Slots: 2, Pixels: 1e9, Memory: 1 << 30, Log: newStudio(t, nil).cfg.Log})
 	defer w.evictionTimer.Stop()
 	now := time.Now()
-	w.mu.Lock()
-	defer w.mu.Unlock()
 	for _, name := range []string{"a/1", "a/2"} {
-		w.takeSlotLocked(now, &offer{path: name})
+		_, err := w.startEncoder(now, &offer{path: name}, &load{account: "a"})
+		must(t, err)
 	}
-	if w.takeSlotLocked(now.Add(evictionDelay-1), &offer{path: "b/1"}) {
+	if _, err := w.startEncoder(now.Add(evictionDelay-1), &offer{path: "b/1"}, &load{account: "b"}); err == nil {
 		t.Error("the request got a slot")
 	}
-	if _, ok := w.priceLocked(now.Add(evictionDelay), "b/1"); !ok {
+	w.mu.Lock()
+	defer w.mu.Unlock()
+	if _, ok := w.priceLocked(now.Add(evictionDelay), "b/1", nil); !ok {
 		t.Error("no offer after the delay")
 	}
 }
@@ -124,7 +125,7 @@ func TestRequestAtTheOldPriceEvictsNothing(t *testing.T) {
 func TestAccountsShareTheMemory(t *testing.T) {
 	t.Parallel()
 	s := newStudio(t, func(c *Config) {
-		c.Places, c.Memory = 4, 48<<20
+		c.Memory = 48 << 20
 		c.Ladder = ladder.Ladder{{Lines: 72, Bitrate: 20_000}, {Lines: 54, Bitrate: 20_000}, {Lines: 36, Bitrate: 20_000}}
 	})
 	cameras := make(map[string]*camera)

@@ -76,7 +76,7 @@ func newStudio(t *testing.T, change func(*Config)) studio {
 	cfg := Config{
 		Origin:  moq.NewOrigin(1, moq.NewCache(0)),
 		Program: ffmpeg.Program{Path: testtool.Find(t, "ffmpeg", "apt install ffmpeg"), Encoder: ffmpeg.DefaultEncoder, Sandbox: hostSandbox()},
-		Ladder:  ladder.Ladder{{Lines: 360, Bitrate: 20_000}, {Lines: 54, Bitrate: 20_000}}, Cost: 1, Places: 1, Linger: time.Minute,
+		Ladder:  ladder.Ladder{{Lines: 360, Bitrate: 20_000}, {Lines: 54, Bitrate: 20_000}}, Cost: 1, Pixels: 1e9, Linger: time.Minute,
 		Memory: 1 << 30, Shortages: new(quota.Shortages),
 		Select: func(string) (string, bool) { return "", true },
 		Meter:  func(_, _, _ string) func() { return func() {} },

@@ -1,14 +1,16 @@
 // Package worker offers renditions of broadcasts to the relays, and makes those that they ask for.
 //
 // An offer is an announcement at a price, and costs nothing else. The relays agree on one worker for each broadcast, as they do
-// on any standby. A request for an offer's catalog starts a job, which takes one of the worker's slots and follows the source's
-// catalog. Each of the job's renditions reserves memory, and a subscription to it starts its encoder. Accounts share both the
-// slots and the memory by max-min fairness.
+// on any standby. A request for an offer's catalog starts a job, which follows the source's catalog and lists the renditions
+// that there is room for. Each of them reserves memory. A subscription to one starts its encoder, and only that counts against
+// the worker's pixels a second and its slots. Accounts share all three by max-min fairness.
 package worker
 
 import (
+	"cmp"
 	"context"
 	"log/slog"
+	"math"
 	"sync"
 	"sync/atomic"
 	"time"
@@ -27,7 +29,8 @@ type Config struct {
 	Program ffmpeg.Program
 	Ladder  ladder.Ladder
 	Cost    uint64        // the price of its offers
-	Places  int           // how many jobs it takes
+	Slots   int           // how many broadcasts it encodes at once; 0 = no limit
+	Pixels  int64         // how many a second all encoders together decode and encode
 	Memory  int64         // bytes for all encoders together
 	Linger  time.Duration // how long a job or an encoder outlasts its last subscriber
 	// Select reports whether a broadcast is transcoded, and for which stream of the control API; "" = for none.
@@ -42,10 +45,12 @@ type Config struct {
 // Counters say what a worker is doing, and has done.
 type Counters struct {
 	Offers, Jobs, Encoders     atomic.Int64
+	Encoded                    atomic.Int64 // broadcasts that have an encoder
 	Refused, Failures, Skipped atomic.Int64
 
 	Evicted                              atomic.Int64 // broadcasts that have lost their slot
 	RenditionsRefused, RenditionsEvicted atomic.Int64 // for lack of memory
+	LoadsRefused, LoadsEvicted           atomic.Int64 // renditions, for lack of pixels a second
 }
 
 // Worker is one transcoder of a pool.
@@ -57,10 +62,11 @@ type Worker struct {
 	jobs     sync.WaitGroup
 	warnings throttle.Lines
 	memory   *memory
+	pixels   *pixelBudget
 
-	mu            sync.Mutex          // guards what follows, the offers, and changes of Jobs
+	mu            sync.Mutex          // guards what follows, the offers, and changes of Encoded
 	offers        map[string]*offer   // by the path of the source
-	slots         *share.Pool[*offer] // of the offers that have a job
+	slots         *share.Pool[*offer] // of the offers that have an encoder
 	evictsFrom    time.Time           // when a full worker begins to offer its slots to other accounts
 	evictionTimer *time.Timer         // asks for a review at that time
 }
@@ -69,9 +75,10 @@ type Worker struct {
 func New(cfg Config) *Worker {
 	w := &Worker{
 		cfg: cfg, reviewc: make(chan struct{}, 1), warnings: throttle.Lines{Every: time.Minute},
-		offers: make(map[string]*offer), slots: share.New[*offer](int64(cfg.Places)),
+		offers: make(map[string]*offer), slots: share.New[*offer](cmp.Or(int64(cfg.Slots), math.MaxInt32)),
 	}
 	w.memory = newMemory(cfg.Memory, w.Review)
+	w.pixels = newPixelBudget(cfg.Pixels, w.Review)
 	w.evictionTimer = time.AfterFunc(evictionDelay, w.Review)
 	w.evictionTimer.Stop()
 	return w
@@ -79,6 +86,9 @@ func New(cfg Config) *Worker {
 
 // Reserved returns the bytes of memory that renditions have reserved.
 func (w *Worker) Reserved() int64 { return w.memory.used() }
+
+// PixelRate returns the pixels a second that count against Config.Pixels.
+func (w *Worker) PixelRate() int64 { return w.pixels.used() }
 
 // Review is called when Select may give other answers.
 func (w *Worker) Review() {
@@ -126,9 +136,9 @@ func (w *Worker) review(ctx context.Context, path string, source *moq.Broadcast)
 	selected = selected && source != nil
 	w.mu.Lock()
 	defer w.mu.Unlock()
-	price, available := w.priceLocked(time.Now(), path)
-	o := w.offers[path]
-	if o != nil && (!selected || o.stream != stream || o.evicted || o.job == nil && !available) {
+	now, o := time.Now(), w.offers[path]
+	price, available := w.priceLocked(now, path, o)
+	if o != nil && (!selected || o.stream != stream || o.evicted || o.encoders == 0 && !available) {
 		o.withdrawLocked()
 		delete(w.offers, path)
 		o = nil
@@ -136,7 +146,7 @@ func (w *Worker) review(ctx context.Context, path string, source *moq.Broadcast)
 	switch {
 	case o != nil:
 		o.setSourceLocked(source)
-		o.setPriceLocked(price)
+		o.setPriceLocked(now, price)
 	case selected && available:
 		w.offers[path] = w.announce(ctx, path, stream, source, price)
 	}

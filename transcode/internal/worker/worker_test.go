@@ -49,23 +49,23 @@ func TestEncodesOnlyWhileWanted(t *testing.T) {
 
 func TestFullWorkerWithdrawsItsOffers(t *testing.T) {
 	t.Parallel()
-	s := newStudio(t, nil)
+	s := newStudio(t, func(c *Config) { c.Slots = 1 })
 	a := s.publish("a", plain)
 	s.publish("b", plain)
-	await(t, "the offer", func() bool { return s.offered("b") })
-	late, _, _ := s.cfg.Origin.Find(transcoded.Path("b"), moq.Reader{})
-	s.take("a")
-	sub, err := late.Subscribe(moq.TrackKey{Name: catalog.HangTrack}, moq.SubscribeOptions{}, nil)
+	late, _ := s.take("b")
+	format, _ := s.only(late)
+	s.play("a") // the catalog of b has taken no slot
+	await(t, "the withdrawal", func() bool { return !s.offered("b") })
+	sub, err := late.Subscribe(moq.TrackKey{Name: format.Name}, moq.SubscribeOptions{}, nil)
 	if err == nil {
 		defer sub.Close()
 		_, _, err = sub.NextGroup(s.ctx)
 	}
-	if !errors.Is(err, moq.ErrUnroutable) || s.Jobs.Load() != 1 {
-		t.Errorf("a second request: %v, with %d jobs", err, s.Jobs.Load())
+	if !errors.Is(err, moq.ErrUnroutable) || s.Encoded.Load() != 1 || s.BroadcastLimit() != 1 {
+		t.Errorf("a second request: %v, with %d of %d broadcasts", err, s.Encoded.Load(), s.BroadcastLimit())
 	}
-	await(t, "the withdrawal", func() bool { return !s.offered("b") })
 	a.end()
-	await(t, "the free place", func() bool { return s.offered("b") && !s.offered("a") })
+	await(t, "the free slot", func() bool { return s.offered("b") && !s.offered("a") })
 }
 
 func TestFollowsTheSource(t *testing.T) {

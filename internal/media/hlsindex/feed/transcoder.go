@@ -23,7 +23,7 @@ type Offer struct {
 }
 
 // Offers calls take with the offer for a broadcast, at once and whenever it changes, one call at a time, until ctx ends. That
-// takes one of a worker's places. The caller checks each track's field Transcoded against the broadcast's own catalog.
+// has a worker prepare the renditions. The caller checks each track's field Transcoded against the broadcast's own catalog.
 func Offers(ctx context.Context, origin *moq.Origin, broadcast string, take func(Offer)) {
 	followSide(ctx, origin, transcoded.Path(broadcast), func(ctx context.Context, s Source) {
 		if take(Offer{Source: s, Pending: s.Broadcast != nil}); s.Broadcast != nil {
