@@ -62,7 +62,7 @@ func TestFirstTokenWaitsForTheBoundary(t *testing.T) {
 func TestRewindIsNoNameForAStream(t *testing.T) {
 	i := start(t, settings(t))
 	scope, key := i.account()
-	for name, status := range map[string]int{"cam/.rewind": 400, ".rewind": 400, "cam/.rewind/a.hang": 400, "cam/.events.hang": 400, "cam.rewind": 201} {
+	for name, status := range map[string]int{"cam/.rewind": 400, ".rewind": 400, "cam/.rewind/a.hang": 400, "cam/.events.hang": 400, "cam/.thumbnail.hang": 400, "cam.rewind": 201} {
 		i.call("POST", "/v1/streams", key, `{"namespace":"`+name+`"}`).want(status)
 	}
 	if err := i.s.store.AddStream(t.Context(), store.Stream{ID: "st_old", Scope: scope, Namespace: "cam/.rewind", Created: now()}); err != nil {

@@ -24,8 +24,8 @@ func checkNamespace(path string) error {
 	if replay.Within(path) {
 		return problem(http.StatusBadRequest, "namespace has the segment .rewind, which is reserved for recordings")
 	}
-	if sidepath.Renditions.Within(path) {
-		return problem(http.StatusBadRequest, "namespace has the segment "+string(sidepath.Renditions)+", which is reserved for transcoders")
+	if segment := sidepath.Reserved(path); segment != "" {
+		return problem(http.StatusBadRequest, "namespace has the segment "+string(segment)+", which is reserved for transcoders")
 	}
 	if sidepath.Events.Within(path) {
 		return problem(http.StatusBadRequest, "namespace has the segment "+string(sidepath.Events)+", which is reserved for timed events")

@@ -12,6 +12,8 @@ type Kind string
 const (
 	// Renditions are published by a transcoder.
 	Renditions Kind = ".transcode.hang"
+	// Thumbnail is published by a transcoder too.
+	Thumbnail Kind = ".thumbnail.hang"
 	// Events are the timed events that the control API publishes.
 	Events Kind = ".events.hang"
 )
@@ -32,11 +34,22 @@ func (k Kind) Within(path string) bool {
 // Source undoes [Kind.Path]. Any other path is returned as it is, with ok false.
 func Source(path string) (source string, ok bool) {
 	slash := strings.LastIndexByte(path, '/')
-	if last := Kind(path[slash+1:]); last != Renditions && last != Events {
+	if last := Kind(path[slash+1:]); last != Renditions && last != Thumbnail && last != Events {
 		return path, false
 	}
 	return path[:max(slash, 0)], true
 }
 
 // Within reports whether a path has the segment of any kind.
-func Within(path string) bool { return Renditions.Within(path) || Events.Within(path) }
+func Within(path string) bool { return Reserved(path) != "" || Events.Within(path) }
+
+// Reserved returns the segment of a path that only transcoders may publish; "" = it has none.
+func Reserved(path string) Kind {
+	switch {
+	case Renditions.Within(path):
+		return Renditions
+	case Thumbnail.Within(path):
+		return Thumbnail
+	}
+	return ""
+}

@@ -10,6 +10,7 @@ func TestPaths(t *testing.T) {
 	}{
 		{"tv/cam/.events.hang", "tv/cam", true, true},
 		{"tv/cam/.transcode.hang", "tv/cam", true, true},
+		{"tv/cam/.thumbnail.hang", "tv/cam", true, true},
 		{".events.hang", "", true, true},
 		{"cam/.events.hang/more", "cam/.events.hang/more", false, true},
 		{"cam/x.events.hang", "cam/x.events.hang", false, false},
@@ -20,7 +21,7 @@ func TestPaths(t *testing.T) {
 		if source != c.source || beside != c.beside || Within(c.path) != c.within {
 			t.Errorf("%q: source %q, beside %v, within %v; want %+v", c.path, source, beside, Within(c.path), c)
 		}
-		if beside && Events.Path(source) != c.path && Renditions.Path(source) != c.path {
+		if beside && Events.Path(source) != c.path && Reserved(c.path).Path(source) != c.path {
 			t.Errorf("%q is no path of its source %q", c.path, source)
 		}
 	}

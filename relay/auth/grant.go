@@ -35,17 +35,17 @@ type Grant struct {
 }
 
 // MayPublish reports whether the grant allows announcing a path, which is relative to Root. Only a Peer may announce
-// transcoded renditions, and a relay that has joined the fleet announces no replay.
+// transcoded renditions and thumbnails, and a relay that has joined the fleet announces no replay.
 func (g Grant) MayPublish(path string) bool {
 	if g.isMember() && (replay.Within(g.Root) || replay.Within(path)) {
 		return false
 	}
-	return (g.Peer || !sidepath.Renditions.Within(g.Root) && !sidepath.Renditions.Within(path)) && g.covers(g.Publish, path)
+	return (g.Peer || sidepath.Reserved(g.Root) == "" && sidepath.Reserved(path) == "") && g.covers(g.Publish, path)
 }
 
 // MaySubscribe reports whether the grant allows seeing and reading a path, which is relative to Root. Unlike Subscribe.Match,
 // it knows that a path with the segment ".rewind" needs a pattern that names this segment, and that a token for a
-// stream does not reach the streams below it. Transcoded renditions and the API's events count as their source.
+// stream does not reach the streams below it. Transcoded renditions, thumbnails and the API's events count as their source.
 func (g Grant) MaySubscribe(path string) bool {
 	path, _ = sidepath.Source(path)
 	return g.covers(g.Subscribe, path)

@@ -6,25 +6,31 @@ import (
 	"github.com/moqmesh/moqmesh/token"
 )
 
-func TestRenditionsHaveTheRightsOfTheirSource(t *testing.T) {
-	const renditions = "live/cam/.transcode.hang"
+func TestWhatTranscodersPublishHasTheRightsOfItsSource(t *testing.T) {
+	for _, segment := range []string{".transcode.hang", ".thumbnail.hang"} {
+		t.Run(segment, func(t *testing.T) { testRightsOfSource(t, segment) })
+	}
+}
+
+func testRightsOfSource(t *testing.T, segment string) {
+	beside := "live/cam/" + segment
 	for pattern, reads := range map[string]bool{
 		"live/cam": true, "live/*": true, "live/cam/**": true, "**": true,
-		"live/cam/*": false, "live/other/**": false, "**/.transcode.hang": false,
+		"live/cam/*": false, "live/other/**": false, "**/" + segment: false,
 	} {
 		patterns, err := token.ParsePatterns([]string{pattern})
 		if err != nil {
 			t.Fatal(err)
 		}
-		for dialled, path := range map[string]string{"": renditions, "live/cam": ".transcode.hang", renditions: ""} {
+		for dialled, path := range map[string]string{"": beside, "live/cam": segment, beside: ""} {
 			g, _ := grantAt(token.Scope{Publish: patterns, Subscribe: patterns}, dialled, "") // a refusal grants nothing
 			if g.MaySubscribe(path) != reads || g.MayPublish(path) || g.MayPublish(token.Join(path, "below")) {
 				t.Errorf("%s at %q: reads %v, want %v; publishes %v", pattern, dialled, g.MaySubscribe(path), reads, g.MayPublish(path))
 			}
 		}
 	}
-	if g, _ := peerGrantAt(everything, "", ""); !g.MayPublish(renditions) {
-		t.Error("a member of the cluster may not publish renditions")
+	if g, _ := peerGrantAt(everything, "", ""); !g.MayPublish(beside) {
+		t.Error("a member of the cluster may not publish it")
 	}
 }
 

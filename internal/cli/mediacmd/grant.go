@@ -45,8 +45,8 @@ func (p *publish) checkGrant(ctx context.Context, l *link, c *client.Client) err
 	switch {
 	case replay.Within(path) && refused():
 		return fmt.Errorf("%w %q: the segment %s is reserved for recordings", cli.ErrNotGranted, path, replay.Segment)
-	case sidepath.Renditions.Within(path) && refused():
-		return fmt.Errorf("%w %q: the segment %s is reserved for transcoders", cli.ErrNotGranted, path, sidepath.Renditions)
+	case sidepath.Reserved(path) != "" && refused():
+		return fmt.Errorf("%w %q: the segment %s is reserved for transcoders", cli.ErrNotGranted, path, sidepath.Reserved(path))
 	case stream != "" && strings.HasPrefix(path, stream+"/") && outside(ask()):
 		return fmt.Errorf("%w %q: it belongs to another stream than the token, which is for %q", cli.ErrNotGranted, path, stream)
 	case readable && !granted.Match(path) && (granted.At(path) != nil || refused()): // the relay accepts a session above the grant

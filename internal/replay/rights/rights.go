@@ -4,8 +4,8 @@
 // A pattern covers a path that has the segment ".rewind" only if it names that segment itself, as in cam.hang/.rewind/* or
 // **/.rewind/*. So ** and cam.hang/**, which were written before there were recordings, do not give access to them.
 //
-// Transcoded renditions and the control API's events can be read by exactly those who may read their source. Only members of
-// the cluster can publish renditions.
+// Transcoded renditions, thumbnails and the control API's events can be read by exactly those who may read their source. Only
+// members of the cluster can publish renditions and thumbnails.
 //
 // Programs that hold an auth.Grant call its MaySubscribe and MayPublish, which apply these rules.
 package rights
@@ -39,7 +39,7 @@ func At(s token.Scope, path string) token.Scope {
 		if At(s, source).Subscribe.Match("") {
 			beside.Subscribe = token.Patterns{token.Everything}
 		}
-		if !sidepath.Renditions.Within(path) && !replay.Within(path) {
+		if sidepath.Reserved(path) == "" && !replay.Within(path) {
 			beside.Publish = s.At(path).Publish
 		}
 		return beside

@@ -28,6 +28,10 @@ import (
 // the limits for one client do not fit; relays allow each other as many.
 const maxRequests = 100_000
 
+// maxAnnouncements is how many paths a relay can announce here. One broadcast has several: its replays, and what is published
+// beside it. Relays allow each other as many.
+const maxAnnouncements = 1_000_000
+
 // Options say what a service does at its relays.
 type Options struct {
 	// Publishes: it announces broadcasts, and is connected to all relays at once. Otherwise it is connected to one at a time.
@@ -83,7 +87,7 @@ func New(ctx context.Context, cfg Config, opts Options) (*Link, error) {
 	sessions := client.Config{
 		Origin: l.Origin, Upstream: true, Link: true, Log: opts.Log, Initial: 250 * time.Millisecond, Max: 2 * time.Second,
 		Credentials: l.dialWith, RetryRefused: true, ExpireCache: true,
-		Limits: session.Limits{Subscriptions: maxRequests, Requests: maxRequests, Opening: maxRequests / 10},
+		Limits: session.Limits{Subscriptions: maxRequests, Requests: maxRequests, Opening: maxRequests / 10, Announcements: maxAnnouncements},
 	}
 	if !opts.Publishes {
 		sessions.Role = lite.RoleSubscriber
