@@ -9,6 +9,7 @@ import (
 	"github.com/moqmesh/moqmesh/control/internal/store"
 	"github.com/moqmesh/moqmesh/control/internal/tracker"
 	"github.com/moqmesh/moqmesh/internal/controlapi/apitypes"
+	"github.com/moqmesh/moqmesh/internal/controlapi/tokenid"
 	"github.com/moqmesh/moqmesh/internal/fleet"
 	"github.com/moqmesh/moqmesh/token"
 )
@@ -33,12 +34,26 @@ func (b addressBook) directoryNear(region string) services.Directory {
 
 // fill adds the addresses of a stream to its document.
 func (b addressBook) fill(out *Stream, v store.Stream, d services.Directory) {
-	credential := apitypes.TokenPlaceholder
-	if v.Public && v.Seats == nil && v.Turn == nil { // seats and turns need tokens
-		credential = ""
-	}
-	out.Ingest, out.HLS = d.Ingest(apitypes.KeyPlaceholder), d.HLS(token.Join(v.Scope, v.Namespace), credential)
+	path, credential := token.Join(v.Scope, v.Namespace), hlsCredential(v, apitypes.TokenPlaceholder)
+	out.Ingest, out.HLS, out.Thumbnail = d.Ingest(apitypes.KeyPlaceholder), d.HLS(path, credential), d.Thumbnail(path, credential)
 	if b.publicURL != "" {
 		out.Watch = strings.TrimRight(b.publicURL, "/") + "/watch/" + v.ID
 	}
+}
+
+// poster returns the thumbnail for a viewer with a token; "" = a request for it would certainly fail.
+func (b addressBook) poster(v store.Stream, tokenID, signed string) string {
+	d := b.directory()
+	if !d.HasTranscoder() || tokenid.LacksHLS(tokenID) {
+		return ""
+	}
+	return d.Thumbnail(token.Join(v.Scope, v.Namespace), hlsCredential(v, signed))
+}
+
+// hlsCredential returns the token to put into a stream's addresses at an HLS server; "" = they need none.
+func hlsCredential(v store.Stream, signed string) string {
+	if v.Public && v.Seats == nil && v.Turn == nil { // seats and turns need tokens
+		return ""
+	}
+	return signed
 }

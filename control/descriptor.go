@@ -29,6 +29,7 @@ type Descriptor struct {
 	Ahead           int               `json:"ahead,omitempty" doc:"number of relays to connect to at once; the others are for when these fail; absent = all"`
 	RelayCertSHA256 string            `json:"relay_cert_sha256,omitempty" doc:"SHA-256 fingerprints of certificates to trust, in hex, separated by commas"`
 	Degraded        bool              `json:"degraded,omitempty" doc:"no relay is known to work"`
+	Thumbnail       string            `json:"thumbnail,omitempty" doc:"URL of a recent JPEG of the stream while it is live, for a poster; absent = the stream gets no HLS, or the fleet lacks an HLS server or a transcoder"`
 
 	Steering *selection.Steering `json:"steering,omitempty" doc:"prefer earlier relays that are nearly as fast; absent = take the first that answers"`
 }
@@ -142,6 +143,7 @@ func (s viewerAPI) describe(at selection.Viewer, t store.Token, v store.Stream, 
 	return &seated{Status: http.StatusOK, Body: Descriptor{
 		Stream: v.ID, Broadcast: v.Namespace, Token: signed, TokenID: t.ID, ExpiresAt: t.Expires.Unix(), EndsAt: unixOrZero(tokenid.End(t.ID)),
 		Relays: offer.In(v.Scope), Ahead: offer.Ahead, RelayCertSHA256: s.pins.Of(offer.Relays...), Degraded: offer.Degraded, Steering: offer.Steering,
+		Thumbnail: s.addresses.poster(v, t.ID, signed),
 	}}, nil
 }
 

@@ -87,7 +87,7 @@ func (s *Server) wire(proxies forwarded.Proxies, guard webhook.Guard) {
 	s.hooks = webhookAPI{s.store, guard}
 	s.tokens = tokenAPI{s.store, s.docs, s.tracker, s.limits, &s.pins, signer}
 	s.viewers = viewerAPI{
-		s.store, s.docs, s.tracker, s.limits, &s.pins, signer, locator, new(renewals), s.cfg.TokenTTL, s.warn,
+		s.store, s.docs, s.tracker, s.limits, &s.pins, signer, locator, new(renewals), addresses, s.cfg.TokenTTL, s.warn,
 	}
 	s.players = playbackAPI{s.tracker, reports}
 	s.agents = agentAPI{

@@ -17,16 +17,17 @@ import (
 
 // viewerAPI has the handlers for viewers: seats and renewals.
 type viewerAPI struct {
-	store    *store.Store
-	docs     *agentdocs.Cache
-	tracker  *tracker.Tracker
-	limits   *limits.Limiter
-	pins     *tracker.Pins
-	signer   signer
-	locator  locator
-	renewals *renewals
-	tokenTTL time.Duration
-	warn     warnFunc
+	store     *store.Store
+	docs      *agentdocs.Cache
+	tracker   *tracker.Tracker
+	limits    *limits.Limiter
+	pins      *tracker.Pins
+	signer    signer
+	locator   locator
+	renewals  *renewals
+	addresses addressBook
+	tokenTTL  time.Duration
+	warn      warnFunc
 }
 
 type viewerRequest struct {

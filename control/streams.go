@@ -56,14 +56,14 @@ func (s streamAPI) showStreamWith(ctx context.Context, v store.Stream, d service
 // hlsWarning is for the owner of a stream whose seats are limited, and for which nobody has chosen hls_access.
 const hlsWarning = "any number of HLS players can share one of its seats: set hls_access to unless_limited, or to always if that is intended"
 
-// showHLSAccess takes the HLS address out of a stream that gets no HLS, and warns if HLS bypasses its seats.
+// showHLSAccess takes the HLS server's addresses out of a stream that gets no HLS, and warns if HLS bypasses its seats.
 func (s streamAPI) showHLSAccess(out *Stream, v store.Stream) {
 	known := s.docs.Snapshot()
 	oneViewer := known != nil && known.OneViewerAccounts[v.Scope]
 	out.HLSAccess = v.HLSAccess
 	switch {
 	case v.RefusesHLS(oneViewer):
-		out.HLS = ""
+		out.HLS, out.Thumbnail = "", ""
 	case out.HLS != "" && v.HLSAccess == "" && v.LimitsSeats(oneViewer):
 		out.Warning = hlsWarning
 		s.warn(time.Now(), "HLS of "+v.Scope, "", "HLS bypasses the seats of a stream", "scope", v.Scope, "stream", v.ID, "cure", "set its hls_access")

@@ -143,7 +143,7 @@ func (v setupView) Sharing() []field {
 	const embed = `<script type="module" src="%splay/bundle/moq-player.js"></script>
 <moq-player api="%[1]s" stream="%s"%s></moq-player>`
 	return []field{
-		{"link", "Watch page", link}, {"hls", "HLS", v.HLS},
+		{"link", "Watch page", link}, {"hls", "HLS", v.HLS}, {"thumbnail", "Thumbnail", v.Thumbnail},
 		{"embed", "Embed code", fmt.Sprintf(embed, html.EscapeString(v.api), v.ID, token)},
 	}
 }

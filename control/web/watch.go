@@ -12,9 +12,10 @@ import (
 var watchPage = func() *page {
 	p := newPage("watch")
 	p.style, p.script = text("watch.css"), text("watch.js")
-	// Relays come and go while the page is open, so it may connect to any. Other sites may frame it.
+	// Relays come and go while the page is open, so it may connect to any, and load its poster from any HLS server.
+	// Other sites may frame it.
 	p.policy = "default-src 'none'; style-src " + hash(p.style) + "; script-src 'self' " + hash(p.script) +
-		"; connect-src 'self' https: wss: ws:; media-src blob:; img-src data:; base-uri 'none'; form-action 'none'"
+		"; connect-src 'self' https: wss: ws:; media-src blob:; img-src data: https: http:; base-uri 'none'; form-action 'none'"
 	return p
 }()
 

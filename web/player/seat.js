@@ -24,6 +24,8 @@ export class Seat {
   /** The URL of the relay in use, and the name of the broadcast. */
   relay = "";
   name = "";
+  /** The URL of the stream's thumbnail; "" = the control API has named none. */
+  thumbnail = "";
   /** @type {import("./state.js").Obstacle | null} */
   obstacle = null;
   /** @type {import("./state.js").Denial | null} */
@@ -112,6 +114,7 @@ export class Seat {
     const { attribute } = this.#options, api = new API(new URL(attribute("api") ?? "/", location.href).href);
     const descriptor = await this.#pass.seat(api, attribute("stream") ?? "", { signal: this.#over.signal, waiting: (place) => this.#wait(place) });
     this.name = attribute("stream") || (descriptor.stream ?? "");
+    this.thumbnail = /** @type {{ thumbnail?: string }} */ (descriptor).thumbnail ?? "";
     this.#renewed(descriptor.token ?? "");
     return new Chooser(descriptor, { api, webSocket: this.#sockets, play: (link) => this.#play(link, descriptor.broadcast) });
   }

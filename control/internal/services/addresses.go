@@ -8,12 +8,14 @@ import (
 
 	"github.com/moqmesh/moqmesh/internal/controlapi/apitypes"
 	"github.com/moqmesh/moqmesh/internal/fleet"
+	"github.com/moqmesh/moqmesh/internal/thumbnail"
 )
 
 // Directory makes the addresses that customers use.
 type Directory struct {
 	rtmp, rtmps, srt, whip, hls string    // without a slash at the end; "" = there is none
 	archives                    []archive // the best first
+	transcoder                  bool      // there is one that is not down
 }
 
 type archive struct{ id, url string }
@@ -40,6 +42,8 @@ func (all States) Directory(home, near string) (d Directory) {
 			d.srt, d.whip = cmp.Or(d.srt, s.base("", "srt")), cmp.Or(d.whip, s.base("/whip", "https", "http"))
 		case apitypes.HLSService:
 			d.hls = cmp.Or(d.hls, s.base("", "https", "http"))
+		case apitypes.TranscodeService:
+			d.transcoder = d.transcoder || s.Status != fleet.Down
 		case apitypes.ArchiveService:
 			if base := s.base("", "https", "http"); base != "" {
 				d.archives = append(d.archives, archive{s.Archive, base})
@@ -77,11 +81,19 @@ func (d Directory) Ingest(key string) apitypes.IngestAddresses {
 }
 
 // HLS returns the playlist of a broadcast or replay, with a token unless that is ""; "" = there is no HLS server.
-func (d Directory) HLS(path, token string) string {
+func (d Directory) HLS(path, token string) string { return d.atHLS(path, token, "index.m3u8") }
+
+// Thumbnail is HLS for the JPEG of a live broadcast.
+func (d Directory) Thumbnail(path, token string) string { return d.atHLS(path, token, thumbnail.File) }
+
+// HasTranscoder reports whether the fleet has a transcoder that is not down. Without one there are no thumbnails.
+func (d Directory) HasTranscoder() bool { return d.transcoder }
+
+func (d Directory) atHLS(path, token, file string) string {
 	if token != "" {
 		path = "t/" + token + "/" + path
 	}
-	return extend(d.hls, "/"+escapePath(path)+"/index.m3u8")
+	return extend(d.hls, "/"+escapePath(path)+"/"+file)
 }
 
 // Clip returns where one of some archives cuts clips of a broadcast, without the query; "" = none has an address.

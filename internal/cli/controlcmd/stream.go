@@ -138,8 +138,8 @@ func printStream(out io.Writer, v controlapi.Stream) error {
 	}
 	var lines strings.Builder
 	for _, line := range [][2]string{
-		{"key", v.Key}, {"rtmp", v.Ingest.RTMP}, {"rtmps", v.Ingest.RTMPS}, {"srt", v.Ingest.SRT}, {"whip", v.Ingest.WHIP}, {"hls", v.HLS}, {"watch", v.Watch},
-		{"note", v.Warning},
+		{"key", v.Key}, {"rtmp", v.Ingest.RTMP}, {"rtmps", v.Ingest.RTMPS}, {"srt", v.Ingest.SRT}, {"whip", v.Ingest.WHIP}, {"hls", v.HLS},
+		{"thumb", v.Thumbnail}, {"watch", v.Watch}, {"note", v.Warning},
 	} {
 		if line[1] != "" {
 			fmt.Fprintf(&lines, "\n%-6s %s", line[0], text.Printable(line[1]))

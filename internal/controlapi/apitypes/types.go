@@ -54,11 +54,12 @@ type Stream struct {
 	HLSAccess string `json:"hls_access,omitempty" doc:"when its viewers get HLS: always, unless_limited or never; absent = nobody has chosen, so always"`
 	Warning   string `json:"warning,omitempty" doc:"what its owner should know about its settings"`
 
-	Ingest IngestAddresses `json:"ingest,omitzero" required:"false" doc:"where encoders send it; absent = the fleet has no ingest with an address"`
-	HLS    string          `json:"hls,omitempty" doc:"its playlist; TOKEN in it stands for a viewer's token"`
-	Watch  string          `json:"watch,omitempty" doc:"a page that plays it; unless it is public, append #token= and a viewer's token"`
-	Key    string          `json:"key,omitempty" doc:"sk_…; only in the answer to with_key, and it cannot be shown again"`
-	KeyID  string          `json:"key_id,omitempty" doc:"key_…, the id of that key"`
+	Ingest    IngestAddresses `json:"ingest,omitzero" required:"false" doc:"where encoders send it; absent = the fleet has no ingest with an address"`
+	HLS       string          `json:"hls,omitempty" doc:"its playlist; TOKEN in it stands for a viewer's token"`
+	Thumbnail string          `json:"thumbnail,omitempty" doc:"a recent JPEG of it while it is live, with the same tokens as hls; it needs a transcoder"`
+	Watch     string          `json:"watch,omitempty" doc:"a page that plays it; unless it is public, append #token= and a viewer's token"`
+	Key       string          `json:"key,omitempty" doc:"sk_…; only in the answer to with_key, and it cannot be shown again"`
+	KeyID     string          `json:"key_id,omitempty" doc:"key_…, the id of that key"`
 }
 
 // The values of a stream's hls_access. HLS has no sessions, so any number of players can share one token there.
