@@ -63,7 +63,15 @@ func WindowStart(segments []Segment, target time.Duration) int {
 // Next is the sequence number of the first segment that is not complete.
 func (m *Media) Next() uint64 { return m.Segments[len(m.Segments)-1].Sequence + 1 }
 
-// OpenParts is the number of parts of that segment.
+// Listed returns a complete segment of the playlist.
+func (m *Media) Listed(sequence uint64) (s Segment, ok bool) {
+	if i := sequence - m.Segments[0].Sequence; i < uint64(len(m.Segments)) {
+		return m.Segments[i], true
+	}
+	return s, false
+}
+
+// OpenParts is the number of parts of the segment that is not complete.
 func (m *Media) OpenParts() int {
 	if len(m.Open) == 0 {
 		return 0

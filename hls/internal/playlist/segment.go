@@ -53,6 +53,11 @@ func (s Segment) Lost() Segment {
 	return s
 }
 
+// SilentParts returns the parts of a segment whose file is silence, for the index field of its run; nil = there are none.
+func (s Segment) SilentParts(field hlsindex.Field) []parts.Part {
+	return parts.Silence(s.Own(), s.File.Silence[0], s.File.Silence[1], field.PartTarget())
+}
+
 // Own returns the record with the number that it has in the index of its run.
 func (s Segment) Own() *hlsindex.Record {
 	own := *s.Record

@@ -12,6 +12,7 @@ import (
 	"strings"
 	"time"
 
+	"github.com/moqmesh/moqmesh/hls/internal/message"
 	"github.com/moqmesh/moqmesh/internal/controlapi/tokenid"
 	"github.com/moqmesh/moqmesh/internal/service/httpgate"
 	"github.com/moqmesh/moqmesh/internal/source"
@@ -61,7 +62,7 @@ func (all secrets) has(secret string) (found bool) {
 }
 
 // authorize decides about a request, by the secret of a CDN if it has one. In a public grant, any cache may keep the answer.
-func (s *Service) authorize(r *http.Request, q *request) (auth.Grant, error) {
+func (s *Service) authorize(r *http.Request, q *message.Request) (auth.Grant, error) {
 	secret := r.Header[secretHeader]
 	if len(secret) == 0 {
 		return s.authorizeViewer(r, q)
@@ -69,22 +70,22 @@ func (s *Service) authorize(r *http.Request, q *request) (auth.Grant, error) {
 	if s.secrets == nil || !s.secrets.Get().has(secret[0]) {
 		return auth.Grant{}, &auth.Refusal{Status: http.StatusForbidden, Code: "cdn-secret", Err: errors.New("the secret is not in cdn.secret_file")}
 	}
-	q.fromCDN = true
-	return auth.Grant{Root: q.broadcast, Holder: "cdn", Public: true}, nil
+	q.FromCDN = true
+	return auth.Grant{Root: q.Broadcast, Holder: "cdn", Public: true}, nil
 }
 
-func (s *Service) authorizeViewer(r *http.Request, q *request) (grant auth.Grant, err error) {
-	if q.token == "" && r.Header["Authorization"] != nil { // not ?jwt=, which players drop from the URIs in a playlist
-		q.token = httpgate.Token(r)
+func (s *Service) authorizeViewer(r *http.Request, q *message.Request) (grant auth.Grant, err error) {
+	if q.Token == "" && r.Header["Authorization"] != nil { // not ?jwt=, which players drop from the URIs in a playlist
+		q.Token = httpgate.Token(r)
 	}
 	switch {
-	case q.timeline: // it lists other runs as well
-		grant, err = s.gate.Rewind(r.Context(), q.token, q.broadcast, "")
-		if err != nil && q.run == "" && s.narrowToPublicRun(r.Context(), q) {
-			grant, err = s.gate.Rewind(r.Context(), q.token, q.broadcast, q.run)
+	case q.Timeline: // it lists other runs as well
+		grant, err = s.gate.Rewind(r.Context(), q.Token, q.Broadcast, "")
+		if err != nil && q.Run == "" && s.narrowToPublicRun(r.Context(), q) {
+			grant, err = s.gate.Rewind(r.Context(), q.Token, q.Broadcast, q.Run)
 		}
-	case q.recorded:
-		grant, err = s.gate.Rewind(r.Context(), q.token, q.broadcast, q.run)
+	case q.Recorded:
+		grant, err = s.gate.Rewind(r.Context(), q.Token, q.Broadcast, q.Run)
 	default:
 		grant, err = s.authorizeLive(r.Context(), q)
 	}
@@ -95,21 +96,31 @@ func (s *Service) authorizeViewer(r *http.Request, q *request) (grant auth.Grant
 		err = s.countViewer(r, grant)
 	}
 	if grant.Scope != "" { // tokens that name no stream count as one stream of their account
-		q.stream = cmp.Or(tokenid.Stream(grant.TokenID), grant.Scope)
+		q.Stream = cmp.Or(tokenid.Stream(grant.TokenID), grant.Scope)
 	}
 	return grant, err
 }
 
+// mayWatch is the [live.Access] of a request. A CDN that has the secret counts as a viewer without a token, since it
+// checks only the name in the URL.
+func (s *Service) mayWatch(ctx context.Context, q message.Request, other string) (ok, private bool) {
+	if _, err := s.authorizeLive(ctx, &message.Request{Broadcast: other}); err == nil {
+		return true, false
+	}
+	_, err := s.authorizeLive(ctx, &message.Request{Broadcast: other, Token: q.Token})
+	return err == nil && !q.FromCDN, true
+}
+
 // narrowToPublicRun turns the request of an anonymous viewer for the newest timeline, which may have private runs, into one for the
 // newest public run. It reports whether there is one.
-func (s *Service) narrowToPublicRun(ctx context.Context, q *request) bool {
-	grant, ok := s.gate.SomeRuns(ctx, q.token, q.broadcast)
+func (s *Service) narrowToPublicRun(ctx context.Context, q *message.Request) bool {
+	grant, ok := s.gate.SomeRuns(ctx, q.Token, q.Broadcast)
 	if !ok {
 		return false
 	}
-	for run := range s.announcedRuns(q.broadcast) {
-		if !s.gate.Hides(grant, q.broadcast, run) {
-			q.run, q.timeline, q.narrowed = run, false, true
+	for run := range s.host.AnnouncedRuns(q.Broadcast) {
+		if !s.gate.Hides(grant, q.Broadcast, run) {
+			q.Run, q.Timeline, q.Narrowed = run, false, true
 			return true
 		}
 	}
@@ -125,7 +136,7 @@ func (s *Service) checkOffered(grant auth.Grant) error {
 }
 
 // reauthorize decides again about a request that has waited since began.
-func (s *Service) reauthorize(r *http.Request, q request, grant auth.Grant, began time.Time) error {
+func (s *Service) reauthorize(r *http.Request, q message.Request, grant auth.Grant, began time.Time) error {
 	now := time.Now()
 	if now.Sub(began) < time.Millisecond && s.gate.Holds(now, grant) {
 		return nil

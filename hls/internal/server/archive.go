@@ -12,15 +12,14 @@ import (
 	"strings"
 	"time"
 
+	"github.com/moqmesh/moqmesh/hls/internal/message"
+	"github.com/moqmesh/moqmesh/hls/internal/upstream"
 	"github.com/moqmesh/moqmesh/internal/controlapi/apitypes"
 	"github.com/moqmesh/moqmesh/internal/replay"
 )
 
 // openTimeout is how long an archive may take to open a recording, and its announcement to arrive.
 const openTimeout = 10 * time.Second
-
-// reannounceTime is how long that announcement may be missing while it is replaced.
-const reannounceTime = 500 * time.Millisecond
 
 // maxArchiveConns bounds the connections to the archive. Further requests wait, within openTimeout.
 const maxArchiveConns = 64
@@ -35,46 +34,45 @@ func newArchiveClient() *http.Client {
 }
 
 // announcedRecording returns the id of the recording that a request is for, once the relays announce it.
-func (s *Service) announcedRecording(ctx context.Context, q request) (id string, err error) {
-	if id = q.run; id == "" {
-		id = s.newestRun(q.broadcast)
+func (s *Service) announcedRecording(ctx context.Context, q message.Request) (id string, err error) {
+	if id = q.Run; id == "" {
+		id = s.host.NewestRun(q.Broadcast)
 	}
-	if _, err = s.lookUp(replay.Path(q.broadcast, id)); errors.Is(err, errNotFound) {
-		if s.reappears(ctx, runKey{q.broadcast, id}) {
+	if _, err = s.host.LookUp(replay.Path(q.Broadcast, id)); errors.Is(err, message.ErrNotFound) {
+		if s.reappears(ctx, runKey{q.Broadcast, id}) {
 			return id, nil
 		}
-		return s.openRecording(ctx, q.broadcast, q.run, q.token)
+		return s.openRecording(ctx, q.Broadcast, q.Run, q.Token)
 	}
 	return id, err
 }
 
-// reappears waits for a recording that was being served until a moment ago. A run that goes on after its end gets a new
-// announcement, which relays may pass on as an end and a start.
+// reappears waits for a recording that was being served until a moment ago. See [upstream.ReannounceTime].
 func (s *Service) reappears(ctx context.Context, key runKey) bool {
 	s.mu.Lock()
-	served := key.recording != "" && len(s.runs[key]) > 0
+	known := len(s.recordings[key]) > 0
 	s.mu.Unlock()
-	ctx, cancel := context.WithTimeout(ctx, reannounceTime)
+	ctx, cancel := context.WithTimeout(ctx, upstream.ReannounceTime)
 	defer cancel()
-	return served && s.origin.Appears(ctx, key.path(), everything)
+	return known && s.host.Appears(ctx, key.path())
 }
 
 // openRecording has the archive announce a run, the newest for "", and returns its id.
 func (s *Service) openRecording(ctx context.Context, broadcast, id, token string) (string, error) {
 	if s.cfg.Archive.URL == "" {
-		return "", errNotFound
+		return "", message.ErrNotFound
 	}
 	ctx, cancel := context.WithTimeout(ctx, openTimeout)
 	defer cancel()
 	id, err := s.askArchive(ctx, broadcast, id, token)
 	cure := "check archive.url and archive.token_file"
-	if err == nil && !s.origin.Appears(ctx, replay.Path(broadcast, id), everything) {
+	if err == nil && !s.host.Appears(ctx, replay.Path(broadcast, id)) {
 		err = errors.New("its announcement has not arrived")
 		cure = "give this server and the archive a connect.token_file from 'moqmesh token sign --cluster'"
 	}
-	if err != nil && !errors.Is(err, errNotFound) && !errors.Is(ctx.Err(), context.Canceled) {
-		s.warn("archive", "recording not opened", "broadcast", broadcast, "err", err, "cure", cure)
-		err = errArchive
+	if err != nil && !errors.Is(err, message.ErrNotFound) && !errors.Is(ctx.Err(), context.Canceled) {
+		s.host.Warn("archive", "recording not opened", "broadcast", broadcast, "err", err, "cure", cure)
+		err = message.ErrArchive
 	}
 	return id, err
 }
@@ -107,7 +105,7 @@ func (s *Service) askArchive(ctx context.Context, broadcast, id, token string) (
 		if res.Header.Get(apitypes.ArchiveHeader) == "" {
 			return "", errors.New("the server at archive.url is not an archive")
 		}
-		return "", errNotFound
+		return "", message.ErrNotFound
 	default:
 		return "", fmt.Errorf("the archive answers %s", res.Status)
 	}

@@ -9,6 +9,7 @@ import (
 	"strings"
 	"time"
 
+	"github.com/moqmesh/moqmesh/hls/internal/message"
 	"github.com/moqmesh/moqmesh/internal/certs"
 	"github.com/moqmesh/moqmesh/internal/config"
 	"github.com/moqmesh/moqmesh/internal/logging"
@@ -160,7 +161,7 @@ func (a Archive) token() (string, error) {
 	}
 	data, err := config.ReadFile(a.TokenFile)
 	token := strings.TrimSpace(string(data))
-	if err == nil && !isToken(token) {
+	if err == nil && !message.IsToken(token) {
 		return "", errors.New(a.TokenFile + " holds no token: want the output of 'moqmesh token sign'")
 	}
 	return token, err

@@ -167,7 +167,7 @@ func TestEvents(t *testing.T) {
 				w.expect("the last window", summary(seen[0].Playlist.DateRanges, first), "long@4.1-44.1")
 				w.expectRanges("growing", growing(), first, want+" OUT@20-20")
 				w.expectRanges("finished", w.watch(&hlscheck.Viewer{Get: getter(w.server())}, rewind)(), first, want)
-				run := "/cam/.rewind/" + w.server().newestRun("cam") + "/video/media.m3u8"
+				run := "/cam/.rewind/" + w.server().host.NewestRun("cam") + "/video/media.m3u8"
 				w.expect("the run", fmt.Sprint(w.tags(w.server(), run)),
 					fmt.Sprint(w.tags(s, w.videoURL(s, "cam/.rewind"))))
 			})
@@ -271,7 +271,7 @@ func TestEventsWhenTranscoded(t *testing.T) {
 			}
 			w.expect(r.URL, fmt.Sprint(got), fmt.Sprint([]string{`"{$`, `,a="`, string(value)}))
 		}
-		if n := s.counts.refusedEvents.Load(); n != 51 {
+		if n := s.host.Counts.RefusedEvents.Load(); n != 51 {
 			t.Errorf("%d events count as left out, want 51", n)
 		}
 	})
@@ -293,14 +293,12 @@ func TestTagsOfARecordingCountAsMemory(t *testing.T) {
 		e.air(withEvents())
 		e.playAndClose(length)
 		time.Sleep(2 * length)
-		size := w.want(s, w.videoURL(s, "cam/.rewind"), http.StatusOK).Body.Len()
-		var held int64
+		url := w.videoURL(s, "cam/.rewind")
 		synctest.Wait()
-		for _, runs := range s.runs {
-			for _, v := range runs[0].views {
-				held += v.held
-			}
-		}
+		before := s.host.Cache.Size()
+		size := w.want(s, url, http.StatusOK).Body.Len()
+		synctest.Wait()
+		held := s.host.Cache.Size() - before
 		if size < 40_000 || held < int64(size) {
 			t.Errorf("a playlist of %d bytes counts as %d", size, held)
 		}

@@ -62,15 +62,36 @@ func simulate(t *testing.T, test func(w *world)) {
 }
 
 // server starts a service that lets everybody watch and rewind, unless change says otherwise.
-func (w *world) server(change ...func(*Config)) *Service {
+func (w *world) server(change ...func(*Config)) *Service { return w.serverAt(w.origin, change...) }
+
+// serverAt is server for another relay than the world's. The invariants are checked for as long as the service runs.
+func (w *world) serverAt(origin *moq.Origin, change ...func(*Config)) *Service {
 	cfg := Default()
 	cfg.Auth.Public = []string{"**", "**/.rewind/*"}
 	for _, f := range change {
 		f(&cfg)
 	}
-	s := must(NewService(w.ctx, cfg, w.origin, func() error { return nil }, slog.New(slog.DiscardHandler)))
+	s := must(NewService(w.ctx, cfg, origin, func() error { return nil }, slog.New(slog.DiscardHandler)))
 	w.work.Go(func() { s.Run(w.ctx) })
+	w.work.Go(func() {
+		for range timing.Ticks(w.ctx, ms(730)) { // out of step with segments and parts
+			if !w.checkInvariants(s) {
+				return
+			}
+		}
+	})
 	return s
+}
+
+// checkInvariants demands those of all streams and recordings of a service, and reports whether they hold.
+func (w *world) checkInvariants(s *Service) bool {
+	for _, p := range s.all() {
+		if err := p.Check(); err != nil {
+			w.Error(err)
+			return false
+		}
+	}
+	return true
 }
 
 // ask makes a request with pairs of header names and values. The answer is nil if ctx ends first.

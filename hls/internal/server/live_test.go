@@ -15,6 +15,8 @@ import (
 	"testing/synctest"
 	"time"
 
+	"github.com/moqmesh/moqmesh/hls/internal/presentation"
+	"github.com/moqmesh/moqmesh/hls/internal/upstream"
 	"github.com/moqmesh/moqmesh/internal/test/hlscheck"
 	"github.com/moqmesh/moqmesh/internal/test/testtool"
 	"github.com/moqmesh/moqmesh/moq"
@@ -379,7 +381,7 @@ func TestBlockingRequests(t *testing.T) {
 		expect("13.0.m4s", 404, stalled, "no-store")
 		asking.Wait()
 		e.close()
-		time.Sleep(returnTimeout + time.Second)
+		time.Sleep(upstream.ReturnTimeout + time.Second)
 		expect("media.m3u8?_HLS_msn=99&_HLS_part=3", 200, 0, blocked)
 		expect("media.m3u8?_HLS_part=3", 200, 0, blocked)
 		asking.Wait()
@@ -416,13 +418,13 @@ func TestIdleAndFull(t *testing.T) {
 		}
 		w.want(s, index, http.StatusOK)
 		w.want(s, "/door/index.m3u8", http.StatusServiceUnavailable)
-		e.play(idleTimeout + 2*sweepPeriod)
-		if len(s.all()) > 0 || s.cache.pinned.Used() != 0 {
-			t.Errorf("%d runs hold %d bytes", len(s.all()), s.cache.pinned.Used())
+		e.play(presentation.IdleTimeout + 2*sweepPeriod)
+		if len(s.all()) > 0 || s.host.Cache.Pinned.Used() != 0 {
+			t.Errorf("%d runs hold %d bytes", len(s.all()), s.host.Cache.Pinned.Used())
 		}
 		w.want(s, "/door/index.m3u8", http.StatusOK)
 		time.Sleep(2 * time.Minute)
-		if size := s.cache.size(); size != 0 {
+		if size := s.host.Cache.Size(); size != 0 {
 			t.Errorf("%d bytes are left", size)
 		}
 	})

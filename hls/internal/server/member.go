@@ -10,6 +10,7 @@ import (
 	"time"
 
 	"github.com/moqmesh/moqmesh/hls/internal/audience"
+	"github.com/moqmesh/moqmesh/hls/internal/message"
 	"github.com/moqmesh/moqmesh/internal/controlapi/apitypes"
 	"github.com/moqmesh/moqmesh/internal/controlapi/tokenid"
 	"github.com/moqmesh/moqmesh/internal/forwarded"
@@ -23,12 +24,12 @@ import (
 func (s *Service) asMember() member.Service {
 	return member.Service{
 		Kind: apitypes.HLSService, API: s.cfg.API, ScopeFile: s.cfg.Auth.ScopeFile, SessionLog: s.cfg.SessionLog.File,
-		Ready: s.readiness, Describe: s.describe, Obey: s.obey, Sent: s.gate.Sent, Log: s.log,
+		Ready: s.readiness, Describe: s.describe, Obey: s.obey, Sent: s.gate.Sent, Log: s.host.Log,
 	}
 }
 
 // readiness returns why the service cannot serve, or nil.
-func (s *Service) readiness() error { return cmp.Or(s.ready(), s.gate.Ready()) }
+func (s *Service) readiness() error { return cmp.Or(s.host.Ready(), s.gate.Ready()) }
 
 func (s *Service) describe(r *apitypes.ServiceReport) {
 	r.ScopeRev = s.gate.ScopeRev()
@@ -47,11 +48,11 @@ func (s *Service) obey(orders apitypes.ServiceOrders) {
 const publicHolder = "public"
 
 // authorizeLive decides about a request for a live broadcast. A public stream of the control API needs no token.
-func (s *Service) authorizeLive(ctx context.Context, q *request) (auth.Grant, error) {
-	if now := time.Now(); q.token == "" && s.gate.Ready() == nil {
-		if stream := s.audience.Public(now, q.broadcast); stream != "" {
+func (s *Service) authorizeLive(ctx context.Context, q *message.Request) (auth.Grant, error) {
+	if now := time.Now(); q.Token == "" && s.gate.Ready() == nil {
+		if stream := s.audience.Public(now, q.Broadcast); stream != "" {
 			grant := auth.Grant{
-				Root: q.broadcast, Scope: share.Account(q.broadcast), Public: true, Issued: now,
+				Root: q.Broadcast, Scope: share.Account(q.Broadcast), Public: true, Issued: now,
 				TokenID: tokenid.New(stream, publicHolder), Holder: publicHolder,
 			}
 			if s.gate.Holds(now, grant) { // the account is not suspended
@@ -59,7 +60,7 @@ func (s *Service) authorizeLive(ctx context.Context, q *request) (auth.Grant, er
 			}
 		}
 	}
-	return s.gate.Watch(ctx, q.token, q.broadcast)
+	return s.gate.Watch(ctx, q.Token, q.Broadcast)
 }
 
 // countViewer notes a request for a stream of the control API. It refuses viewers without a token whose account is at a limit.
@@ -76,7 +77,7 @@ func (s *Service) countViewer(r *http.Request, grant auth.Grant) error {
 		return &auth.Refusal{Status: http.StatusForbidden, Code: httpgate.CodeAccountLimit, Err: err}
 	}
 	if err != nil {
-		s.warn("audience", "viewer not counted", "scope", v.Scope, "err", err, "cure", "add a server")
+		s.host.Warn("audience", "viewer not counted", "scope", v.Scope, "err", err, "cure", "add a server")
 	}
 	return nil
 }

@@ -5,44 +5,11 @@ import (
 	"net/http"
 	"sync"
 
+	"github.com/moqmesh/moqmesh/hls/internal/message"
 	"github.com/moqmesh/moqmesh/hls/internal/parts"
 	"github.com/moqmesh/moqmesh/internal/service/httpserve"
 	"github.com/moqmesh/moqmesh/internal/share/quota"
 )
-
-// hold changes the memory that a run has. When that is full, the newest runs of the largest account stop, perhaps this one.
-func (r *run) hold(bytes int64) error {
-	if !r.memory.Grow(bytes) {
-		r.stop(errFull) // whoever has evicted it may not have got that far
-		return errFull
-	}
-	if bytes > 0 {
-		r.service.cache.trim()
-	}
-	return nil
-}
-
-// reservation is the memory of a run for segments that are being made.
-type reservation struct {
-	run   *run
-	bytes int64
-}
-
-// raise makes it at least a size, in steps.
-func (v *reservation) raise(size int64) error {
-	const step = 64 << 10
-	if size <= v.bytes {
-		return nil
-	}
-	more := size + step - v.bytes
-	v.bytes += more
-	return v.run.hold(more)
-}
-
-func (v *reservation) release() {
-	_ = v.run.hold(-v.bytes) // it fails if the run has nothing any more
-	v.bytes = 0
-}
 
 // smallBody fits the buffer that net/http has for each response anyway.
 const smallBody = 4 << 10
@@ -77,7 +44,7 @@ func (t *transfers) begin(w http.ResponseWriter, account string, body []parts.Pa
 	key := bodyKey{&body[0].Data[0], size}
 	shared := t.join(account, key)
 	if shared == nil {
-		return nil, errBusy
+		return nil, message.ErrBusy
 	}
 	stop := httpserve.Interrupt(shared.held, w)
 	return func() { stop(); t.leave(key, shared) }, nil

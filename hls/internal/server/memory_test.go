@@ -10,6 +10,7 @@ import (
 	"testing/synctest"
 	"time"
 
+	"github.com/moqmesh/moqmesh/hls/internal/message"
 	"github.com/moqmesh/moqmesh/hls/internal/parts"
 	"github.com/moqmesh/moqmesh/internal/controlapi/apitypes"
 )
@@ -66,13 +67,13 @@ func TestGrowingWindows(t *testing.T) {
 		}
 		for range 20 {
 			time.Sleep(time.Second)
-			if synctest.Wait(); s.cache.size() > 2_500_000 {
-				t.Fatalf("%d bytes are held", s.cache.size())
+			if synctest.Wait(); s.host.Cache.Size() > 2_500_000 {
+				t.Fatalf("%d bytes are held", s.host.Cache.Size())
 			}
 		}
 		left := make(map[string]bool)
 		for _, r := range s.all() {
-			left[r.broadcast] = true
+			left[r.Common().Broadcast] = true
 		}
 		if got := fmt.Sprint(left); got != "map[a/1:true b/1:true]" {
 			t.Errorf("left: %s", got)
@@ -97,7 +98,7 @@ func TestAccountsShareTransfers(t *testing.T) {
 		var early, late, other fakeClient
 		popular := body()
 		ends := []func(){must(s.sending.begin(&early, "a", popular)), must(s.sending.begin(&late, "a", body())), must(s.sending.begin(&early, "a", popular))}
-		if _, err := s.sending.begin(&late, "a", body()); !errors.Is(err, errBusy) {
+		if _, err := s.sending.begin(&late, "a", body()); !errors.Is(err, message.ErrBusy) {
 			t.Errorf("beyond the limit: %v", err)
 		}
 		for _, end := range append(ends, must(s.sending.begin(&other, "b", body()))) {

@@ -8,26 +8,25 @@ import (
 
 	"github.com/prometheus/client_golang/prometheus"
 
+	"github.com/moqmesh/moqmesh/hls/internal/live"
+	"github.com/moqmesh/moqmesh/hls/internal/message"
 	"github.com/moqmesh/moqmesh/internal/build"
 )
 
 var (
-	kindNames = [...]string{multivariantFile: "multivariant", mediaPlaylistFile: "playlist", initFile: "init", segmentFile: "segment", partFile: "part"}
+	kindNames = [...]string{message.MultivariantFile: "multivariant", message.MediaPlaylistFile: "playlist", message.InitFile: "init", message.SegmentFile: "segment", message.PartFile: "part"}
 	statuses  = [...]int{http.StatusBadRequest, http.StatusNotFound, http.StatusMethodNotAllowed, http.StatusBadGateway, http.StatusServiceUnavailable}
 )
 
 // counts are the counters of a Service.
 type counts struct {
-	served               [len(kindNames)]atomic.Uint64
-	errors               [len(statuses)]atomic.Uint64
-	refused, bytes, lost atomic.Uint64
-	full, evicted        atomic.Uint64
-	takeovers, misfits   atomic.Uint64
-	evictedClients       atomic.Uint64
-	open                 atomic.Int64
-	dropped              func() uint64 // see relaylink.Link.Dropped; nil = there is no link
-
-	refusedEvents, invalidEvents, unreadableEvents atomic.Uint64
+	served         [len(kindNames)]atomic.Uint64
+	errors         [len(statuses)]atomic.Uint64
+	refused, bytes atomic.Uint64
+	full, evicted  atomic.Uint64
+	evictedClients atomic.Uint64
+	open           atomic.Int64
+	dropped        func() uint64 // see relaylink.Link.Dropped; nil = there is no link
 }
 
 func (c *counts) failed(status int) { c.errors[slices.Index(statuses[:], status)].Add(1) }
@@ -45,7 +44,7 @@ var Metrics = []Metric{
 		put(1, build.Read().Version)
 	}},
 	{"moqmesh_hls_ready", "", "1 while a relay is connected.", false, func(s *Service, put func(float64, ...string)) {
-		if s.ready() == nil {
+		if s.host.Ready() == nil {
 			put(1)
 		} else {
 			put(0)
@@ -72,16 +71,16 @@ var Metrics = []Metric{
 		put(float64(s.counts.bytes.Load()))
 	}},
 	{"moqmesh_hls_takeovers_total", "playlists", "Changes of publisher, by what happened to the live playlists: continued or ended.", true, func(s *Service, put func(float64, ...string)) {
-		put(float64(s.counts.takeovers.Load()), "continued")
-		put(float64(s.counts.misfits.Load()), "ended")
+		put(float64(s.host.Counts.Takeovers.Load()), "continued")
+		put(float64(s.host.Counts.Misfits.Load()), "ended")
 	}},
 	{"moqmesh_hls_lost_segments_total", "", "Segments that the index lists and that this server could not get.", true, func(s *Service, put func(float64, ...string)) {
-		put(float64(s.counts.lost.Load()))
+		put(float64(s.host.Counts.Lost.Load()))
 	}},
 	{"moqmesh_hls_events_left_out_total", "reason", "Timed events that playlists lack: limit, invalid, or unreadable (the rest of a recorded track).", true, func(s *Service, put func(float64, ...string)) {
-		put(float64(s.counts.refusedEvents.Load()), "limit")
-		put(float64(s.counts.invalidEvents.Load()), "invalid")
-		put(float64(s.counts.unreadableEvents.Load()), "unreadable")
+		put(float64(s.host.Counts.RefusedEvents.Load()), "limit")
+		put(float64(s.host.Counts.InvalidEvents.Load()), "invalid")
+		put(float64(s.host.Counts.UnreadableEvents.Load()), "unreadable")
 	}},
 	{"moqmesh_hls_limited_total", "reason", "Times that an account was held to its share: refused (a request) or evicted (a broadcast, or a file being sent).", true, func(s *Service, put func(float64, ...string)) {
 		put(float64(s.counts.full.Load()), "refused")
@@ -96,25 +95,24 @@ var Metrics = []Metric{
 		}
 	}},
 	{"moqmesh_hls_memory_bytes", "", "Memory that counts against limits.memory.", false, func(s *Service, put func(float64, ...string)) {
-		put(float64(s.cache.size()))
+		put(float64(s.host.Cache.Size()))
 	}},
 }
 
 func countRuns(s *Service, put func(float64, ...string)) {
 	n := map[string]float64{"live": 0, "own_index": 0, "ended": 0, "recorded": 0}
-	for _, r := range s.all() {
-		r.mu.Lock()
+	for _, p := range s.all() {
+		st, isLive := p.(*live.Stream)
 		switch {
-		case r.recorded:
+		case !isLive:
 			n["recorded"]++
-		case r.over != nil:
+		case st.Status().Ended:
 			n["ended"]++
-		case r.ownIndex:
+		case st.Status().OwnIndex:
 			n["own_index"]++
 		default:
 			n["live"]++
 		}
-		r.mu.Unlock()
 	}
 	for kind, count := range n {
 		put(count, kind)

@@ -14,6 +14,8 @@ import (
 	"testing/synctest"
 	"time"
 
+	"github.com/moqmesh/moqmesh/hls/internal/message"
+	"github.com/moqmesh/moqmesh/hls/internal/upstream"
 	"github.com/moqmesh/moqmesh/internal/controlapi/apitypes"
 	"github.com/moqmesh/moqmesh/internal/media/hlsindex/feed"
 	"github.com/moqmesh/moqmesh/internal/replay"
@@ -97,7 +99,7 @@ func TestRecordingWithAPause(t *testing.T) {
 		if n := len(w.playlist(s, "/cam/.rewind/r/video/media.m3u8").Segments); n != 7 {
 			t.Errorf("%d segments while the archive may still fill the hole, want the 7 before it", n)
 		}
-		e.play(backfillTime)
+		e.play(30 * time.Second)
 		var gaps []int
 		for _, segment := range w.playlist(s, "/cam/.rewind/r/video/media.m3u8").Segments {
 			if segment.Gap {
@@ -169,7 +171,7 @@ func TestRecordingThroughAnotherRelay(t *testing.T) {
 
 		second.Close(moq.ErrClosed)
 		began := time.Now()
-		if w.want(s, "/cam/.rewind/r/video/3.m4s", http.StatusServiceUnavailable); time.Since(began) != returnTimeout {
+		if w.want(s, "/cam/.rewind/r/video/3.m4s", http.StatusServiceUnavailable); time.Since(began) != upstream.ReturnTimeout {
 			t.Errorf("without another relay the answer took %v", time.Since(began))
 		}
 	})
@@ -227,8 +229,8 @@ func TestRunWithoutACatalogGivesUp(t *testing.T) {
 		defer cancel()
 		silent := moq.NewBroadcast(w.origin.Cache(), nil)
 		must(silent.Create("catalog.json", moq.DefaultTrackInfo))
-		if err := (&run{recorded: true}).follow(ctx, sourcesOf(feed.Source{Broadcast: silent})); !errors.Is(err, errLate) {
-			t.Errorf("it ended with %v, want %v", err, errLate)
+		if err := upstream.SourcesOf(feed.Source{Broadcast: silent}).Follow(ctx, nil); !errors.Is(err, message.ErrLate) {
+			t.Errorf("it ended with %v, want %v", err, message.ErrLate)
 		}
 	})
 }

@@ -7,6 +7,7 @@ import (
 	"sync"
 	"time"
 
+	"github.com/moqmesh/moqmesh/hls/internal/upstream"
 	"github.com/moqmesh/moqmesh/internal/certs"
 	"github.com/moqmesh/moqmesh/internal/config"
 	"github.com/moqmesh/moqmesh/internal/proc"
@@ -21,7 +22,7 @@ const (
 	// requestTimeout is how long a client may take to send the headers of a request.
 	requestTimeout = 10 * time.Second
 	// responseTimeout is how long a request may wait and its response take.
-	responseTimeout = startTimeout + time.Minute
+	responseTimeout = upstream.StartTimeout + time.Minute
 	// shutdownTimeout is how long responses may take to finish when the server stops.
 	shutdownTimeout = 3 * time.Second
 )

@@ -231,7 +231,7 @@ func TestRenditionsThatDoNotFit(t *testing.T) {
 			simulate(t, func(w *world) {
 				defer w.archive(t.TempDir())()
 				primary, standby, s, log := w.marked('a'), w.marked('b', change), w.server(), new(testlog.Log)
-				s.log = log.Logger()
+				s.host.Log = log.Logger()
 				off := primary.air(path{})
 				primary.playAndClose(6 * time.Second)
 				standby.playAndClose(14 * time.Second)
@@ -346,7 +346,7 @@ func TestRunWhoseIndexWasNotRecorded(t *testing.T) {
 		}
 		time.Sleep(time.Minute)
 		s, log := w.server(), new(testlog.Log)
-		s.log = log.Logger()
+		s.host.Log = log.Logger()
 		w.want(s, rewind, http.StatusOK)
 		w.expect("the recording", w.programme(getter(s), rewind)(), "[b0-49]")
 		if !strings.Contains(log.String(), "lacks an HLS index") {

@@ -133,8 +133,8 @@ func TestTranscodedOnDemand(t *testing.T) {
 				w.want(s, verifyPath, http.StatusNoContent, originalHeader, hlscheck.Resolve(url, segment.Parts[0].URI))
 			}
 		}
-		if !slices.Equal(k.wanted(), []string{"90p"}) || playable < 3*p.PartTarget || s.counts.lost.Load() > 0 {
-			w.Errorf("%v are encoded, %v s can be played, %d segments count as lost", k.wanted(), playable, s.counts.lost.Load())
+		if !slices.Equal(k.wanted(), []string{"90p"}) || playable < 3*p.PartTarget || s.host.Counts.Lost.Load() > 0 {
+			w.Errorf("%v are encoded, %v s can be played, %d segments count as lost", k.wanted(), playable, s.host.Counts.Lost.Load())
 		}
 		w.want(s, "/"+transcoded.Path("cam")+"/index.m3u8", http.StatusNotFound)
 		w.want(s, strings.Replace(url, "/90p/", "/91p/", 1), http.StatusNotFound)
@@ -148,7 +148,7 @@ func TestTranscodedOnDemand(t *testing.T) {
 		if text := w.want(s, index, http.StatusOK).Body.String(); strings.Contains(text, "/90p/") || !strings.Contains(text, "opus") {
 			w.Errorf("without a worker:\n%s", text)
 		}
-		time.Sleep(withdrawnTimeout + sweepPeriod)
+		time.Sleep(30*time.Second + sweepPeriod)
 		w.want(s, url, http.StatusNotFound)
 	})
 }
@@ -200,7 +200,7 @@ func TestSlowTranscoder(t *testing.T) {
 		e.play(40 * time.Second)
 		e.close()
 		all := wait()
-		if w.expectAligned(all[1], all[3], 0); s.counts.lost.Load() == 0 {
+		if w.expectAligned(all[1], all[3], 0); s.host.Counts.Lost.Load() == 0 {
 			w.Error("no segment counts as lost")
 		}
 	})

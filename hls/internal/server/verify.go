@@ -7,7 +7,7 @@ import (
 	"net/http"
 	"net/url"
 
-	"github.com/moqmesh/moqmesh/hls/internal/playlist"
+	"github.com/moqmesh/moqmesh/hls/internal/message"
 	"github.com/moqmesh/moqmesh/internal/service/httpserve"
 	"github.com/moqmesh/moqmesh/relay/auth"
 )
@@ -29,8 +29,8 @@ func (s *Service) serveVerify(w http.ResponseWriter, r *http.Request) {
 		w.WriteHeader(http.StatusNoContent)
 	case errors.As(err, new(*auth.Refusal)):
 		s.gate.Refuse(w, err)
-	case statusOf(err) == http.StatusNotFound: // auth_request takes any status but 2xx, 401 and 403 for an error
-		http.Error(w, public(err).text, http.StatusForbidden)
+	case message.StatusOf(err) == http.StatusNotFound: // auth_request takes any status but 2xx, 401 and 403 for an error
+		http.Error(w, message.Public(err).Text, http.StatusForbidden)
 	default:
 		s.fail(w, err)
 	}
@@ -38,11 +38,11 @@ func (s *Service) serveVerify(w http.ResponseWriter, r *http.Request) {
 
 // verify returns the id of the run from which the server would answer the original request.
 func (s *Service) verify(r *http.Request) (id string, err error) {
-	var q request
+	var q message.Request
 	u, err := url.ParseRequestURI(r.Header.Get(originalHeader))
 	ok := err == nil
 	if ok {
-		q, ok = parseRequest(u.Path)
+		q, ok = message.ParseRequest(u.Path)
 	}
 	if !ok {
 		return "", &auth.Refusal{Status: http.StatusForbidden, Code: auth.CodePath, Err: errors.New("X-Original-URI names nothing of HLS")}
@@ -50,44 +50,21 @@ func (s *Service) verify(r *http.Request) (id string, err error) {
 	if _, err := s.authorizeViewer(r, &q); err != nil {
 		return "", err
 	}
-	httpserve.Claim(r, q.broadcast)
+	httpserve.Claim(r, q.Broadcast)
 	id, err = patiently(r.Context(), q, func() (string, error) { return s.servedRun(r.Context(), q) })
 	_, refusal := s.authorizeViewer(r, &q) // it may have waited
 	return id, cmp.Or(refusal, err)
 }
 
 // servedRun returns the id of the run that a request is for, unless that run or segment is no longer served.
-func (s *Service) servedRun(ctx context.Context, q request) (id string, err error) {
-	if q.recorded {
+func (s *Service) servedRun(ctx context.Context, q message.Request) (id string, err error) {
+	if q.Recorded {
 		return s.announcedRecording(ctx, q)
 	}
-	r, err := s.open(ctx, q)
+	st, err := s.openStream(ctx, q)
 	if err != nil {
 		return "", err
 	}
-	err = r.await(ctx, func() bool { id = cmp.Or(q.run, r.id); return id != "" })
-	if err == nil && (q.kind == segmentFile || q.kind == partFile) {
-		err = r.checkAvailable(ctx, q)
-	}
-	return id, cmp.Or(r.validate(), err)
-}
-
-// checkAvailable fails for a segment that left the live playlist too long ago.
-func (r *run) checkAvailable(ctx context.Context, q request) error {
-	x, err := r.rendition(ctx, q.rendition)
-	if errors.Is(err, errNotFound) {
-		var t *transcodedRendition
-		if t, err = r.play(ctx, q.rendition); err == nil {
-			x = t.original
-		}
-	}
-	if err != nil {
-		return err
-	}
-	m, err := x.await(ctx, func(*playlist.Media) bool { return true })
-	sequence, ok := x.sequenceOf(q.run, q.media.Sequence)
-	if err == nil && (!ok || r.deleted(q.run) || sequence < m.Segments[0].Sequence && x.former(sequence).Record == nil) {
-		return errNotFound
-	}
-	return err
+	id, err = st.Verify(ctx, q)
+	return id, cmp.Or(st.Validate(), err)
 }

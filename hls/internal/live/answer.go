@@ -1,0 +1,144 @@
+package live
+
+import (
+	"cmp"
+	"context"
+	"errors"
+	"slices"
+	"time"
+
+	"github.com/moqmesh/moqmesh/hls/internal/message"
+	"github.com/moqmesh/moqmesh/hls/internal/playlist"
+	"github.com/moqmesh/moqmesh/internal/media/hlsindex"
+)
+
+// Answer returns a file of the stream.
+func (st *Stream) Answer(ctx context.Context, q message.Request, query string, may Access) (message.Response, error) {
+	if q.Kind == message.MultivariantFile {
+		return st.answerVariants(ctx, may)
+	}
+	x, err := st.renditions.Await(ctx, st.Base, q.Rendition)
+	if errors.Is(err, message.ErrNotFound) {
+		t, err := st.play(ctx, q.Rendition)
+		if err != nil {
+			return message.Response{}, err
+		}
+		return t.answer(ctx, q, query, t.segment)
+	} else if err != nil {
+		return message.Response{}, err
+	}
+	a, err := x.answer(ctx, q, query, x.segment)
+	ok, private := x.permits(may) // only now is it known which tracks the answer can have
+	if !ok {
+		return message.Response{}, message.ErrNotFound
+	}
+	a.Private = private
+	return a, err
+}
+
+// AwaitRun fails unless the stream has the run that a request names. Another server may have listed the next publisher
+// a moment earlier, so it waits while it has none.
+func (st *Stream) AwaitRun(ctx context.Context, q message.Request) error {
+	if q.Run == "" {
+		return nil
+	}
+	var known bool
+	err := st.Await(ctx, func() bool {
+		known = st.hasLocked(q)
+		return known || st.state == following
+	})
+	switch {
+	case errors.Is(err, errReplaced):
+		return message.ErrDetached
+	case err == nil && !known:
+		return message.ErrNotFound
+	}
+	return err
+}
+
+// Verify returns the id of the run that a request is for, unless its segment left the playlist too long ago.
+func (st *Stream) Verify(ctx context.Context, q message.Request) (id string, err error) {
+	err = st.Await(ctx, func() bool {
+		id = cmp.Or(q.Run, st.id)
+		return id != ""
+	})
+	if err != nil || q.Kind != message.SegmentFile && q.Kind != message.PartFile {
+		return id, err
+	}
+	x, err := st.renditions.Await(ctx, st.Base, q.Rendition)
+	if errors.Is(err, message.ErrNotFound) {
+		var t *transcodedRendition
+		if t, err = st.play(ctx, q.Rendition); err == nil {
+			x = t.original
+		}
+	}
+	if err == nil && (st.deleted(q.Run) || !x.available(q)) {
+		err = message.ErrNotFound
+	}
+	return id, err
+}
+
+// answerVariants returns the multivariant playlist.
+func (st *Stream) answerVariants(ctx context.Context, may Access) (message.Response, error) {
+	if err := st.Await(ctx, st.SettledLocked); err != nil {
+		return message.Response{}, err
+	}
+	st.awaitOffers(ctx)
+	withheld, private := st.withheld(may)
+	st.Mu.Lock()
+	defer st.Mu.Unlock()
+	var entries []hlsindex.Rendition
+	var segments [][]playlist.Segment
+	var start, target time.Duration
+	for _, entry := range st.Catalog.Renditions {
+		if entry.HLS == nil {
+			continue
+		}
+		if x := st.renditions.Find(entry.HLS.Name); x != nil && x.ReadyLocked() && !slices.Contains(withheld, x) {
+			entries, segments, target = append(entries, entry), append(segments, x.Media.Segments), x.Field.Target()
+			if entry.Video {
+				start = max(start, x.Media.Start())
+			}
+		}
+	}
+	if entries == nil {
+		return message.Response{}, message.ErrLate
+	}
+	index := playlist.Index{Folder: st.id + "/", File: message.PlaylistName(false, 0), Start: start}
+	index.Variants = st.transcodedVariantsLocked()
+	text := message.NewDocument(func() []byte {
+		for i, entry := range entries {
+			index.Variants = append(index.Variants, playlist.Measure(entry, segments[i]))
+		}
+		return index.Bytes()
+	})
+	return message.Response{Playlist: text, MaxAge: target / 2, Private: private}, nil
+}
+
+// segmentFinder returns the segment that has the file of a request, with its parts.
+type segmentFinder func(context.Context, message.Request) (playlist.Segment, error)
+
+// answer returns a file of the rendition.
+func (x *rendition) answer(
+	ctx context.Context, q message.Request, query string, find segmentFinder,
+) (message.Response, error) {
+	switch {
+	case q.Kind == message.MediaPlaylistFile:
+		return x.AnswerPlaylist(ctx, q, query, x.annotateLocked)
+	case x.stream.deleted(q.Run):
+		return message.Response{}, message.ErrNotFound
+	case q.Kind == message.InitFile:
+		return x.AnswerInit(q.File)
+	}
+	s, err := find(ctx, q)
+	if err != nil {
+		return message.Response{}, err
+	}
+	return message.MediaResponse(s, q), nil
+}
+
+func (x *rendition) annotateLocked(m *playlist.Media) {
+	st := x.stream
+	m.DateRanges = st.dateRangesLocked()
+	m.Reports = append(st.renditions.Reports(x.Rendition), st.transcodedReportsLocked(x.Field.Name)...)
+}
