@@ -38,6 +38,7 @@ func TestFaults(t *testing.T) {
 		"--ffmpeg-allow=fonts":             "want an absolute path",
 		"--ffmpeg-sandbox=maybe":           "auto, require, off",
 		"--limits-ffmpeg-total-memory=1MB": "want at least 32MiB",
+		"--thumbnails-size=8":              "want 16 to 1920",
 		"--connect-token-file=/no/member":  "connect.token_file",
 	} {
 		var said strings.Builder

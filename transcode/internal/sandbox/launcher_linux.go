@@ -57,7 +57,7 @@ func (l launch) run(argv []string) error {
 		apply     func() error
 	}{
 		{OOMScore, raiseOOMScore},
-		{Nice, lowerPriority},
+		{Nice, l.lowerPriority},
 		{NoPrivileges, dropPrivileges},
 		{Landlock, l.restrictFiles},
 		{Seccomp, l.restrictSyscalls},
@@ -106,13 +106,13 @@ func lowerLimit(resource int, to uint64) error {
 func raiseOOMScore() error { return os.WriteFile("/proc/self/oom_score_adj", []byte(maxOOMScore), 0) }
 
 // lowerPriority raises the nice value, and sets RLIMIT_NICE so that the program cannot undo that.
-func lowerPriority() error {
+func (l launch) lowerPriority() error {
 	priority, err := unix.Getpriority(unix.PRIO_PROCESS, 0)
 	if err != nil {
 		return os.NewSyscallError("getpriority", err)
 	}
 	nice := 20 - priority // the system call never returns a negative number; see getpriority(2)
-	if err := unix.Setpriority(unix.PRIO_PROCESS, 0, min(nice+niceIncrement, maxNice)); err != nil {
+	if err := unix.Setpriority(unix.PRIO_PROCESS, 0, min(nice+niceIncrement+l.Nicer, maxNice)); err != nil {
 		return os.NewSyscallError("setpriority", err)
 	}
 	return lowerLimit(unix.RLIMIT_NICE, 0)

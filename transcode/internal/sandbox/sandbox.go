@@ -41,6 +41,8 @@ type Policy struct {
 	Allow []string
 	// Memory limits the data of each process, in bytes; 0 = no limit.
 	Memory int64
+	// Nicer is added to the nice value that the mechanism Nice gives a program.
+	Nicer int
 }
 
 // Has reports whether the policy applies a mechanism.

@@ -206,8 +206,8 @@ func TestAttemptsAreDenied(t *testing.T) {
 func TestPrivilegesAndPriority(t *testing.T) {
 	need(t, All...)
 	t.Setenv("SECRET", "secret")
-	nice := min(20-must(unix.Getpriority(unix.PRIO_PROCESS, 0))+niceIncrement, maxNice)
-	p := Policy{Mechanisms: All, Allow: []string{"/proc"}, Memory: 256 << 20}
+	nice := min(20-must(unix.Getpriority(unix.PRIO_PROCESS, 0))+niceIncrement+1, maxNice)
+	p := Policy{Mechanisms: All, Allow: []string{"/proc"}, Memory: 256 << 20, Nicer: 1}
 	output, err := run(t, p, nil, "cat", "/proc/self/stat", "/proc/self/oom_score_adj", "/proc/self/status", "/proc/self/limits", "/proc/self/environ")
 	if err != nil || strings.Contains(output, "secret") {
 		t.Fatalf("%v: %s", err, output)

@@ -29,6 +29,7 @@ type Config struct {
 
 	FFmpeg     FFmpeg              `key:"ffmpeg"`
 	Limits     Limits              `key:"limits"`
+	Thumbnails Thumbnails          `key:"thumbnails"`
 	Connect    relaylink.Config    `key:"connect"`
 	API        memberconf.API      `key:"api"`
 	Member     memberconf.Config   `key:"member"`
@@ -88,6 +89,7 @@ func Default() Config {
 		Ladder: ladder.Default, Cost: standbyCost, Linger: 10 * time.Second,
 		FFmpeg:     FFmpeg{Path: "ffmpeg", Encoder: ffmpeg.DefaultEncoder, Sandbox: sandboxAuto},
 		Limits:     Limits{Memory: 1 << 30},
+		Thumbnails: defaultThumbnails,
 		SessionLog: httpgate.DefaultSessionLog, Logging: logging.Default,
 	}
 }
@@ -102,7 +104,7 @@ func Schema(version string) *config.Schema[Config] {
 
 // Validate reports everything that is wrong with c. It reads no files.
 func (c Config) Validate() config.Problems {
-	found := slices.Concat(c.Connect.Validate(), c.SessionLog.Validate(), c.Member.Validate(c.API))
+	found := slices.Concat(c.Connect.Validate(), c.SessionLog.Validate(), c.Member.Validate(c.API), c.Thumbnails.validate())
 	found.AddIf(!c.Member.Enabled() && c.API != memberconf.API{}, "member.id", "missing: api.url and api.key_file belong to it")
 	found.AddIf(!c.Member.Enabled() && len(c.Broadcasts) == 0, "broadcasts", `missing: want patterns such as "live/**", or member.id`)
 	_, err := token.ParsePatterns(c.Broadcasts)

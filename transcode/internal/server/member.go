@@ -40,6 +40,7 @@ func (s *Server) obey(orders apitypes.ServiceOrders) {
 	if orders.Transcode != nil {
 		s.rules.Store(orders.Transcode)
 		s.worker.Review()
+		s.thumbnails.Review()
 	}
 }
 

@@ -22,7 +22,7 @@ var Metrics = []struct {
 	{"relays", "Relays that are connected.", func(s *Server) int64 { return int64(s.link.Sessions()) }},
 	{"offers", "Broadcasts that the worker has taken, or stands by for.", func(s *Server) int64 { return s.worker.Offers.Load() }},
 	{"catalogs", "Broadcasts whose catalog of renditions it serves.", func(s *Server) int64 { return s.worker.Jobs.Load() }},
-	{"broadcasts", "Broadcasts that it has taken, and encodes a rendition of.", func(s *Server) int64 { return s.worker.Encoded.Load() }},
+	{"broadcasts", "Broadcasts that it has taken. It encodes a rendition of each.", func(s *Server) int64 { return s.worker.Encoded.Load() }},
 	{"broadcasts_limit", "Broadcasts that it can take. Without limits.broadcasts, this is an estimate from the pixel rate that is free.", func(s *Server) int64 { return s.worker.BroadcastLimit() }},
 	{"pixel_rate", "Pixels a second that its encoders decode and encode.", func(s *Server) int64 { return s.worker.PixelRate() }},
 	{"pixel_rate_limit", "Pixels a second that they may.", func(s *Server) int64 { return s.cfg.Limits.pixelRate() }},
@@ -37,6 +37,11 @@ var Metrics = []struct {
 	{"memory_evictions_total", "Renditions that were ended to free memory.", func(s *Server) int64 { return s.worker.RenditionsEvicted.Load() }},
 	{"failures_total", "Times that an encoder failed, or lost its source.", func(s *Server) int64 { return s.worker.Failures.Load() }},
 	{"skipped_groups_total", "Groups that encoders left out or cut short.", func(s *Server) int64 { return s.worker.Skipped.Load() }},
+	{"thumbnail_offers", "Broadcasts whose thumbnail it offers.", func(s *Server) int64 { return s.thumbnails.Offers.Load() }},
+	{"thumbnail_queue", "Thumbnails that are awaited or being made.", func(s *Server) int64 { return s.thumbnails.Queued() }},
+	{"thumbnail_queue_limit", "Thumbnails that can be.", func(s *Server) int64 { return int64(s.cfg.Thumbnails.queue()) }},
+	{"thumbnails_total", "Thumbnails that it has made.", func(s *Server) int64 { return s.thumbnails.Made.Load() }},
+	{"thumbnail_refusals_total", "Thumbnails that it has not made, by the label reason: no_video, unsupported, no_key_frame, undecodable or busy.", nil},
 }
 
 func (s *Server) collectors() (all []prometheus.Collector) {
@@ -44,6 +49,10 @@ func (s *Server) collectors() (all []prometheus.Collector) {
 		opts, read := prometheus.Opts{Name: MetricPrefix + m.Name, Help: m.Help}, func() float64 { return float64(m.read(s)) }
 		if m.Name == "sandbox" {
 			all = append(all, s.sandboxGauges(opts))
+			continue
+		}
+		if m.Name == "thumbnail_refusals_total" {
+			all = append(all, s.thumbnailRefusals(opts)...)
 			continue
 		}
 		if m.Name == "build_info" {

@@ -19,23 +19,25 @@ import (
 	"github.com/moqmesh/moqmesh/token"
 	"github.com/moqmesh/moqmesh/transcode/internal/ladder"
 	"github.com/moqmesh/moqmesh/transcode/internal/sandbox"
+	"github.com/moqmesh/moqmesh/transcode/internal/thumbnails"
 	"github.com/moqmesh/moqmesh/transcode/internal/worker"
 )
 
 // Server is the program.
 type Server struct {
-	cfg       Config
-	sandbox   sandbox.Policy // that ffmpeg runs in
-	patterns  token.Patterns
-	rules     atomic.Pointer[apitypes.TranscodeRules] // nil = the control API has not answered
-	link      *relaylink.Link
-	usage     *httpgate.Gate
-	worker    *worker.Worker
-	member    *member.Member
-	expiry    expiry.Watch
-	memory    int64 // bytes for all ffmpeg processes
-	shortages quota.Shortages
-	ports     httpserve.Group
+	cfg        Config
+	sandbox    sandbox.Policy // that ffmpeg runs in
+	patterns   token.Patterns
+	rules      atomic.Pointer[apitypes.TranscodeRules] // nil = the control API has not answered
+	link       *relaylink.Link
+	usage      *httpgate.Gate
+	worker     *worker.Worker
+	thumbnails *thumbnails.Publisher
+	member     *member.Member
+	expiry     expiry.Watch
+	memory     int64 // bytes for all ffmpeg processes
+	shortages  quota.Shortages
+	ports      httpserve.Group
 }
 
 // New reads the files of a valid configuration, tries its encoder, and opens its listener. The caller must call Run.
@@ -68,6 +70,7 @@ func New(ctx context.Context, cfg Config, log *slog.Logger) (_ *Server, err erro
 		Origin: s.link.Origin, Program: program.Program, Ladder: steps, Cost: cfg.Cost, Slots: cfg.Limits.Broadcasts, Pixels: cfg.Limits.pixelRate(),
 		Memory: s.memory, Linger: cfg.Linger, Select: s.selects, Meter: s.meter, Shortages: &s.shortages, Log: log,
 	})
+	s.thumbnails = s.newThumbnails(program.Program, log)
 	if s.member, err = member.New(ctx, cfg.Member, s.asMember(log)); err != nil {
 		return nil, err
 	}
@@ -89,6 +92,9 @@ func (s *Server) Run(ctx context.Context) error {
 	background.Go(func() { s.usage.Run(lasting) })
 	return s.ports.Run(ctx, s.expiry.Run, func(ctx context.Context) error {
 		s.worker.Run(ctx)
+		return nil
+	}, func(ctx context.Context) error {
+		s.thumbnails.Run(ctx)
 		return nil
 	})
 }
