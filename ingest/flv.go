@@ -14,6 +14,7 @@ type flvPacket struct {
 	number int    // that older number
 	config bool   // data is the configuration of the codec, and not a frame
 	shift  int    // the composition time, in milliseconds
+	stereo bool   // of G.711, whose data does not tell
 	data   []byte
 }
 
@@ -86,6 +87,10 @@ func readFLV(video bool, first byte, rest []byte, take func(flvPacket) error) er
 		p.codec, kind = "mp4a", t.uint(1)
 	case !video && (high == 2 || high == 14):
 		p.codec = ".mp3"
+	case !video && high == 7:
+		p.codec, p.stereo = "alaw", low&1 == 1
+	case !video && high == 8:
+		p.codec, p.stereo = "ulaw", low&1 == 1
 	}
 	switch {
 	case t.short || kind > exSequenceEnd:

@@ -11,9 +11,9 @@ import (
 var (
 	flvVideoNames = map[int]string{2: "Sorenson H.263 (flv1)", 3: "Screen Video", 4: "VP6", 5: "VP6 with alpha", 6: "Screen Video 2"}
 	flvAudioNames = map[int]string{
-		0: "PCM", 1: "ADPCM", 3: "PCM", 4: "Nellymoser", 5: "Nellymoser", 6: "Nellymoser", 7: "G.711 A-law", 8: "G.711 mu-law", 11: "Speex",
+		0: "PCM", 1: "ADPCM", 3: "PCM", 4: "Nellymoser", 5: "Nellymoser", 6: "Nellymoser", 11: "Speex",
 	}
-	fourCCNames = map[string]string{"vp08": "VP8", "ac-3": "AC-3", "ec-3": "E-AC-3", "fLaC": "FLAC", "mp4a": "AAC", "Opus": "Opus"}
+	fourCCNames = map[string]string{"vp08": "VP8", "fLaC": "FLAC", "mp4a": "AAC", "Opus": "Opus"}
 )
 
 // codecName names the codec of a packet for people. byNumber is the table for its kind of track.

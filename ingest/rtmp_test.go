@@ -166,7 +166,7 @@ func TestRTMPFaultCostsOneMessage(t *testing.T) {
 		pictures int
 		want     media.Warning
 	}{
-		"G.711":                  {audio(0, "\x72abc"), 2, warnAudioCodec("G.711 A-law")},
+		"Nellymoser":             {audio(0, "\x62abc"), 2, warnAudioCodec("Nellymoser")},
 		"Speex":                  {audio(0, "\xb2abc"), 2, warnAudioCodec("Speex")},
 		"VP6":                    {video(0, "\x14abcdef"), 2, warnVideoCodec("VP6")},
 		"Sorenson":               {video(0, "\x12abcdef"), 2, warnVideoCodec("Sorenson H.263 (flv1)")},
@@ -176,7 +176,7 @@ func TestRTMPFaultCostsOneMessage(t *testing.T) {
 		"a ModEx cut off":        {video(0, "\x97\x09abc\x01avc1"), 2, warnMessage},
 		"a track cut off":        {video(0, "\x96\x13avc1\x00\x00\x01\x00abc"), 2, warnMessage},
 		"huge parameters":        {video(0, videoConfig+idr(rtmpchunk.MaxCommand)), 2, warnMessage},
-		"AC-3":                   {audio(0, "\x91ac-3abc"), 2, warnAudioCodec("AC-3")},
+		"FLAC":                   {audio(0, "\x91fLaCabc"), 2, warnAudioCodec("FLAC")},
 		"a short OpusHead":       {audio(0, "\x90OpusOpusHead\x01\x06"), 2, warnAudioConfig("Opus")},
 		"AAC without parameters": {audio(0, aacFrame), 2, warnAudioConfig("AAC")},
 		"AMF3 data":              {chunks(15, 0, "\x00\x02\x00\x01a"), 2, warnData("RTMP data in AMF3")},

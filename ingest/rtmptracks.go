@@ -101,6 +101,16 @@ func setAudio(s *media.Stream, p flvPacket) error {
 	case p.codec == ".mp3":
 		s.SetMP3()
 		return nil
+	case p.codec == "ac-3", p.codec == "ec-3":
+		s.SetAC3()
+		return nil
+	case p.codec == "alaw", p.codec == "ulaw":
+		const g711Rate = 8000 // the tag's own field cannot say it
+		channels := 1
+		if p.stereo {
+			channels = 2
+		}
+		return s.SetG711(p.codec == "ulaw", g711Rate, channels)
 	case !p.config:
 	case p.codec == "mp4a":
 		return s.SetAAC(p.data)

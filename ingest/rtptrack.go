@@ -2,11 +2,14 @@ package ingest
 
 import (
 	"errors"
+	"slices"
 	"time"
 
 	"github.com/bluenviron/gortsplib/v5/pkg/format"
+	"github.com/bluenviron/gortsplib/v5/pkg/format/rtpac3"
 	"github.com/bluenviron/gortsplib/v5/pkg/format/rtph264"
 	"github.com/bluenviron/gortsplib/v5/pkg/format/rtph265"
+	"github.com/bluenviron/gortsplib/v5/pkg/format/rtpmpeg1audio"
 	"github.com/bluenviron/gortsplib/v5/pkg/format/rtpmpeg4audio"
 	"github.com/pion/rtcp"
 	"github.com/pion/rtp"
@@ -18,6 +21,11 @@ var (
 	warnPacket = media.Warning{Kind: media.WarnDamaged, Reason: "an RTP packet cannot be read", Advice: "update the sender's firmware, or choose another codec"}
 
 	errFrameSize = errors.New("a video frame is too large")
+	// errsIncomplete are how the library's decoders say that a frame goes on in the next packet.
+	errsIncomplete = []error{
+		rtph264.ErrMorePacketsNeeded, rtph265.ErrMorePacketsNeeded, rtpmpeg4audio.ErrMorePacketsNeeded,
+		rtpac3.ErrMorePacketsNeeded, rtpmpeg1audio.ErrMorePacketsNeeded,
+	}
 )
 
 // rtpTrack unpacks one RTP stream of a camera or a call. What is a frame, and when it is played, is for package media to say.
@@ -53,6 +61,12 @@ func newRTPTrack(f format.Format) *rtpTrack {
 			return decode(&marked)
 		}
 	}
+	framed := func(set func(*media.Stream), decode func(*rtp.Packet) ([][]byte, error)) {
+		t.decode, t.set = decode, func(s *media.Stream) error {
+			set(s)
+			return nil
+		}
+	}
 	switch f := f.(type) {
 	case *format.H264: // RFC 6184
 		if d, err := f.CreateDecoder(); err == nil {
@@ -70,6 +84,17 @@ func newRTPTrack(f format.Format) *rtpTrack {
 	case *format.Opus: // RFC 7587, section 4.2
 		t.decode = func(p *rtp.Packet) ([][]byte, error) { return [][]byte{p.Payload}, nil }
 		t.set = func(s *media.Stream) error { return s.SetOpus(f.ChannelCount) }
+	case *format.G711: // RFC 3551, section 4.5.14
+		t.decode = func(p *rtp.Packet) ([][]byte, error) { return [][]byte{p.Payload}, nil }
+		t.set = func(s *media.Stream) error { return s.SetG711(f.MULaw, f.SampleRate, f.ChannelCount) }
+	case *format.AC3: // RFC 4184
+		if d, err := f.CreateDecoder(); err == nil {
+			framed((*media.Stream).SetAC3, d.Decode)
+		}
+	case *format.MPEG1Audio: // RFC 2250, section 3.5
+		if d, err := f.CreateDecoder(); err == nil {
+			framed((*media.Stream).SetMP3, d.Decode)
+		}
 	}
 	if t.set == nil || t.rate <= 0 || t.set(media.NewLive(nil).Add()) != nil {
 		return nil
@@ -108,7 +133,7 @@ func (t *rtpTrack) take(arrived time.Duration, p *rtp.Packet, lost bool) error {
 		t.report = nil
 	}
 	units, err := t.decode(p)
-	if errors.Is(err, rtph264.ErrMorePacketsNeeded) || errors.Is(err, rtph265.ErrMorePacketsNeeded) || errors.Is(err, rtpmpeg4audio.ErrMorePacketsNeeded) {
+	if slices.ContainsFunc(errsIncomplete, func(incomplete error) bool { return errors.Is(err, incomplete) }) {
 		if t.partial += p.MarshalSize(); t.partial > media.MaxFrame { // the library does not count headers and padding
 			return errFrameSize
 		}

@@ -23,7 +23,7 @@ import (
 	"github.com/moqmesh/moqmesh/moq/client"
 )
 
-// testCamera sends H.264 with its parameters in the description only, AAC, G.711, and a track whose description is faulty.
+// testCamera sends H.264 with its parameters in the description only, AAC, G.722, and a track whose description is faulty.
 type testCamera struct {
 	stream *gortsplib.ServerStream
 	addr   string
@@ -72,7 +72,7 @@ func startCamera(t *testing.T) *testCamera {
 	all := []*description.Media{
 		{Type: "video", Formats: []format.Format{&format.H264{PayloadTyp: 96, PacketizationMode: 1, SPS: []byte(testSPS), PPS: []byte(testPPS)}}},
 		{Type: "audio", Formats: []format.Format{&format.MPEG4Audio{PayloadTyp: 97, Config: aac, SizeLength: 13, IndexLength: 3, IndexDeltaLength: 3}}},
-		{Type: "audio", Formats: []format.Format{&format.G711{MULaw: true, SampleRate: 8000, ChannelCount: 1}}},
+		{Type: "audio", Formats: []format.Format{&format.G722{}}},
 	}
 	c.stream = &gortsplib.ServerStream{Server: server, Desc: &description.Session{Medias: all}}
 	if err := errors.Join(server.Start(), c.stream.Initialize()); err != nil {
@@ -132,7 +132,7 @@ func TestCamera(t *testing.T) {
 	watch(t, view(t, s, s.cfg.Connect), "video", "audio")
 	c.conn.Load().Close()
 	awaitMedia(t, s, "rtsp", first.Since)
-	for _, text := range []string{"not carried: G711", "description of a track cannot be read", errPassword.Error(), errRedirect.Error()} {
+	for _, text := range []string{"not carried: G722", "description of a track cannot be read", errPassword.Error(), errRedirect.Error()} {
 		awaitLog(t, log, text)
 	}
 	if shown := log.String() + page(t, s, "/encoders") + page(t, s, "/metrics"); strings.Contains(shown, "s3cret") {

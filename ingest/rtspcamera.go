@@ -72,12 +72,13 @@ func (cam *camera) described(body []byte) []byte {
 	return body
 }
 
-// choose returns the first format of a track that can be carried; nil = none. A transport stream has no rtpTrack.
+// choose returns the first format of a track that can be carried; nil = none. It prefers those that need no transcoder.
+// A transport stream has no rtpTrack.
 func (cam *camera) choose(m *description.Media) (format.Format, *rtpTrack) {
 	if cam.ts != nil || len(cam.tracks) == maxCameraTracks {
 		return nil, nil
 	}
-	for _, f := range m.Formats {
+	for _, f := range slices.Concat(slices.DeleteFunc(slices.Clone(m.Formats), mayNeedTranscoder), m.Formats) {
 		if h, ok := f.(*format.H264); ok && h.PacketizationMode == 0 {
 			h.PacketizationMode = 1 // which includes mode 0, and the library refuses that over UDP
 		}
@@ -86,6 +87,14 @@ func (cam *camera) choose(m *description.Media) (format.Format, *rtpTrack) {
 		}
 	}
 	return nil, nil
+}
+
+func mayNeedTranscoder(f format.Format) bool {
+	switch f.(type) {
+	case *format.G711, *format.AC3, *format.MPEG1Audio:
+		return true
+	}
+	return false
 }
 
 func isTransportStream(f format.Format) bool {

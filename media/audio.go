@@ -3,6 +3,7 @@ package media
 import (
 	"errors"
 	"fmt"
+	"math"
 	"slices"
 
 	"github.com/bluenviron/mediacommon/v2/pkg/bits"
@@ -257,16 +258,39 @@ func parseMPEGFrame(b []byte) mpegFrame {
 	return m
 }
 
-// format is an error for all but MP3.
+func (m mpegFrame) length() int { return m.size }
+
+// format gives MP2 the sample entry of QuickTime. That of MP4 is the same as for MP3, and readers would take it for that.
 func (m mpegFrame) format() (audioFormat, error) {
+	a := audioFormat{rate: m.rate, channels: m.channels, samples: func([]byte) int64 { return int64(m.samples) }}
 	switch {
 	case m.size == 0:
-		return audioFormat{}, errors.New("unsupported codec MPEG audio that is not MP3")
-	case m.layer != 3:
-		return audioFormat{}, errors.New("unsupported codec MP2")
+		return audioFormat{}, errors.New("unsupported codec MPEG audio that is neither MP2 nor MP3")
+	case m.layer == 2:
+		a.codec, a.entry = "mp2", ".mp2"
+	default:
+		a.codec, a.entry, a.config = "mp3", "mp4a", esds(objectMPEG1Audio, nil)
 	}
-	return audioFormat{
-		codec: "mp3", rate: m.rate, channels: m.channels, entry: "mp4a", config: esds(objectMPEG1Audio, nil),
-		samples: func([]byte) int64 { return int64(m.samples) },
-	}, nil
+	return a, nil
+}
+
+// frameHeader is that of a codec whose frames say their own size and format.
+type frameHeader interface {
+	length() int // in bytes; 0 = no frame begins here
+	format() (audioFormat, error)
+}
+
+// framing reads the header at the start of some bytes.
+type framing func([]byte) frameHeader
+
+func mpegFraming(b []byte) frameHeader  { return parseMPEGFrame(b) }
+func dolbyFraming(b []byte) frameHeader { return parseDolbyFrame(b) }
+
+// g711Format is that of ITU-T G.711, with one byte a sample. The codec is "alaw" or "ulaw", in WebCodecs as in QuickTime.
+func g711Format(codec string, rate, channels int) (audioFormat, error) {
+	if rate < 1 || rate > math.MaxUint16 || channels < 1 || channels > 2 {
+		return audioFormat{}, fmt.Errorf("unsupported codec G.711 with %d channels at %d Hz", channels, rate)
+	}
+	samples := func(packet []byte) int64 { return int64(len(packet) / channels) }
+	return audioFormat{codec: codec, rate: rate, channels: channels, entry: codec, samples: samples}, nil
 }

@@ -75,7 +75,7 @@ type Stream struct {
 
 	config   string                    // of audio, to notice a change
 	duration func(packet []byte) int64 // in samples
-	mp3      bool                      // its frames say the format
+	framing  framing                   // nil unless its frames say the format
 	clock    audioClock
 }
 

@@ -9,19 +9,19 @@ import (
 
 // SetAAC sets the format of an audio stream by its AudioSpecificConfig.
 func (s *Stream) SetAAC(config []byte) error {
-	s.mp3 = false
+	s.framing = nil
 	return s.setAudio(aacFormat(config))
 }
 
 // SetOpus sets the format of an audio stream. More than two channels are taken to be in the order and the streams of libopus.
 func (s *Stream) SetOpus(channels int) error {
-	s.mp3 = false
+	s.framing = nil
 	return s.setAudio(usualOpus(channels))
 }
 
 // SetOpusHead sets the format of an audio stream by its identification header (RFC 7845, section 5.1).
 func (s *Stream) SetOpusHead(head []byte) error {
-	s.mp3 = false
+	s.framing = nil
 	head, ok := bytes.CutPrefix(head, []byte(opusMagic))
 	if !ok || len(head) < opusFields {
 		return errors.New("invalid OpusHead")
@@ -30,28 +30,41 @@ func (s *Stream) SetOpusHead(head []byte) error {
 }
 
 // SetMP3 sets the codec of an audio stream. Each packet is one or more whole frames, whose headers say the format.
-func (s *Stream) SetMP3() { s.mp3 = true }
+// They can also be MP2.
+func (s *Stream) SetMP3() { s.framing = mpegFraming }
+
+// SetAC3 is [Stream.SetMP3] for AC-3 and E-AC-3.
+func (s *Stream) SetAC3() { s.framing = dolbyFraming }
+
+// SetG711 sets the format of an audio stream to A-law or mu-law, in mono or stereo.
+func (s *Stream) SetG711(muLaw bool, sampleRate, channels int) error {
+	s.framing = nil
+	if muLaw {
+		return s.setAudio(g711Format("ulaw", sampleRate, channels))
+	}
+	return s.setAudio(g711Format("alaw", sampleRate, channels))
+}
 
 func (s *Stream) setAudio(a audioFormat, err error) error {
 	if err != nil {
 		return err
 	}
-	config := string(append([]byte{byte(a.rate >> 8), byte(a.rate), byte(a.channels)}, a.config...))
+	config := a.codec + string(append([]byte{byte(a.rate >> 8), byte(a.rate), byte(a.channels)}, a.config...))
 	if config == s.config {
 		return nil
 	}
 	t, err := a.track(uint32(a.rate))
 	if err == nil {
 		t.setLanguage(s.language)
-		*s = Stream{in: s.in, name: s.name, language: s.language, mp3: s.mp3, track: t, config: config, duration: a.samples}
+		*s = Stream{in: s.in, name: s.name, language: s.language, framing: s.framing, track: t, config: config, duration: a.samples}
 	}
 	return err
 }
 
 // WriteAudio takes packets that follow each other from pts on. It keeps them.
 func (s *Stream) WriteAudio(pts int64, packets ...[]byte) error {
-	if s.mp3 {
-		if packets = s.splitMP3(packets); len(packets) == 0 {
+	if s.framing != nil {
+		if packets = s.splitFrames(packets); len(packets) == 0 {
 			return nil
 		}
 	}
@@ -86,21 +99,27 @@ func (s *Stream) continueAudio(packets [][]byte) error {
 	return nil
 }
 
-// splitMP3 returns the frames in packets, and sets the format by them.
-func (s *Stream) splitMP3(packets [][]byte) (frames [][]byte) {
+// splitFrames returns the frames in packets, and sets the format by them. Another bitrate is no other format.
+func (s *Stream) splitFrames(packets [][]byte) (frames [][]byte) {
 	for _, p := range packets {
 		for len(p) > 0 {
-			m := parseMPEGFrame(p)
-			if m.size == 0 || m.size > len(p) {
-				s.damaged(errors.New("a packet is not whole frames of MP3"))
+			header := s.framing(p)
+			size := header.length()
+			if size == 0 || size > len(p) {
+				s.damaged(errors.New("a packet is not whole frames of audio"))
 				break
 			}
-			if err := s.setAudio(m.format()); err != nil {
+			a, err := header.format()
+			if t := s.track; err != nil || t == nil || t.Codec != a.codec || t.SampleRate != a.rate || t.Channels != a.channels {
+				err = s.setAudio(a, err)
+			}
+			if err == nil {
+				frames = append(frames, p[:size])
+			} else {
 				s.absent = true
 				skip(s.in.to, err)
-				break
 			}
-			frames, p = append(frames, p[:m.size]), p[m.size:]
+			p = p[size:]
 		}
 	}
 	return frames

@@ -53,7 +53,7 @@ func parseEntry(name string, b, tkhd []byte, timescale uint32, language string) 
 		e.err = e.parseVideo(name, b[min(videoEntry, len(b)):])
 	case name == "mp4a", name == "Opus", name == "fLaC":
 		e.err = e.parseAudio(name, b)
-	case name == ".mp3":
+	case name == ".mp3", name == ".mp2", name == "ac-3", name == "ec-3", name == "alaw", name == "ulaw": // see formatByFrame
 	case name == "encv", name == "enca":
 		e.err = errors.New("it is encrypted")
 	default:
@@ -92,6 +92,31 @@ func (e *sampleEntry) parseAudio(name string, b []byte) error {
 	default:
 		return fmt.Errorf("unsupported codec %q of object type %#x", name, object)
 	}
+}
+
+// formatByFrame returns the format of audio whose entry does not say enough.
+func (e *sampleEntry) formatByFrame(frame []byte) (audioFormat, error) {
+	f := fields{b: e.content}
+	f.take(16)
+	channels := int(f.uint(2))
+	f.take(6)
+	rate := int(f.uint(2))
+	f.take(2)
+	switch e.name {
+	case "alaw", "ulaw":
+		if len(frame) <= channels {
+			return audioFormat{}, errors.New("unsupported codec G.711 in single samples, as QuickTime has it without fragments")
+		}
+		return g711Format(e.name, rate, channels)
+	case "ac-3", "ec-3":
+		a, err := parseDolbyFrame(frame).format()
+		a.samples = nil // a sample has all substreams, and can have several frames of each
+		if dec3 := child(f.b, "dec3"); dec3 != nil {
+			a.codec, a.entry, a.config = "ec-3", "ec-3", box("dec3", dec3)
+		}
+		return a, err
+	}
+	return parseMPEGFrame(frame).format()
 }
 
 func (e *sampleEntry) setAudio(a audioFormat, err error) error {
@@ -214,7 +239,7 @@ func (e *sampleEntry) unpack(s *Sample) error {
 	switch f := e.format.(type) {
 	case nil:
 		if s.Key = true; e.track == nil {
-			e.err = e.setAudio(parseMPEGFrame(s.Payload).format())
+			e.err = e.setAudio(e.formatByFrame(s.Payload))
 		}
 		return nil
 	case *obus:

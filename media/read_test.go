@@ -137,9 +137,9 @@ func TestReadAgreesWithFFprobe(t *testing.T) {
 	}
 }
 
-// TestReadReportsSkippedTracks: ffmpeg's default audio in a transport stream is MP2, which no browser plays.
+// TestReadReportsSkippedTracks: neither DTS nor ALAC is carried.
 func TestReadReportsSkippedTracks(t *testing.T) {
-	dir := ffmpeg(t, inputs+"-c:v libx264 a.ts -c:v libx264 -c:a ac3 a.mp4")
+	dir := ffmpeg(t, inputs+"-c:v libx264 -c:a dca -strict -2 a.ts -c:v libx264 -c:a alac a.mp4")
 	for _, name := range []string{"a.ts", "a.mp4"} {
 		if c := collect(t, load(t, dir, name)); len(c.tracks) != 1 || len(c.skipped) != 1 {
 			t.Errorf("%s: %d tracks, skipped %v, want one of each", name, len(c.tracks), c.skipped)

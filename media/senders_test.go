@@ -130,8 +130,8 @@ func TestPrograms(t *testing.T) {
 		named  []string
 		err    error
 	}{
-		0: {tracks: 2, named: []string{"program 1", "program 3", "AC-3"}},
-		1: {err: ErrCodec},
+		0: {tracks: 3, named: []string{"program 1", "program 3"}},
+		1: {tracks: 1},
 		3: {tracks: 1},
 		4: {err: ErrProgram},
 	} {

@@ -3,7 +3,10 @@ package media
 import (
 	"bytes"
 	"errors"
+	"fmt"
 	"slices"
+
+	"github.com/moqmesh/moqmesh/internal/transcoded"
 )
 
 // tsAudio is the state of a stream of sound.
@@ -48,8 +51,29 @@ func (c tsCodec) frameSize(b []byte) (size, header int) {
 			header++
 		}
 		return header + size, header
+	case tsDolby:
+		return parseDolbyFrame(b).size, 0
 	}
 	return parseMPEGFrame(b).size, 0
+}
+
+// frameFormat returns the format that a frame of MPEG audio or AC-3 has. Audio that browsers cannot play is not worth carrying
+// without its video: the advice of the error converts both.
+func (s *tsStream) frameFormat(frame []byte) (audioFormat, error) {
+	parse := mpegFraming
+	if s.codec == tsDolby {
+		parse = dolbyFraming
+	}
+	a, err := parse(frame).format()
+	if err == nil && transcoded.Required(a.codec) && s.r.lacksVideo() {
+		err = fmt.Errorf("unsupported codec %s", transcoded.CodecName(a.codec))
+	}
+	return a, err
+}
+
+// lacksVideo reports whether the program has video, and none of it is carried.
+func (r *tsReader) lacksVideo() bool {
+	return !slices.ContainsFunc(r.streams, (*tsStream).isVideo) && slices.ContainsFunc(r.entries, func(e tsEntry) bool { return e.video })
 }
 
 // packets delivers the frames of sound that are complete.
@@ -118,8 +142,13 @@ func (s *tsStream) packet(m tsMark, header, frame []byte) (carried bool, err err
 	case tsOpus:
 		config, set = []byte{byte(s.channels)}, func() error { return s.out.SetOpus(s.channels) }
 	default:
-		f := parseMPEGFrame(frame)
-		config, set = []byte{byte(f.layer), byte(f.rate >> 8), byte(f.channels)}, func() error { return s.out.setAudio(f.format()) }
+		format, err := s.frameFormat(frame)
+		if errors.Is(err, errSubstream) {
+			skip(s.r.to, fmt.Errorf("%s: %w", s.out.name, err))
+			return true, nil
+		}
+		config = append([]byte{byte(format.rate >> 8), byte(format.channels)}, format.codec...)
+		set = func() error { return s.out.setAudio(format, err) }
 	}
 	changed := !slices.Equal(config, a.header)
 	if changed || m.stamped || len(a.batch) == maxUnits {

@@ -18,6 +18,7 @@ const (
 	tsAAC
 	tsOpus
 	tsMPEGAudio // only its frames tell MP3 from MP2
+	tsDolby     // AC-3 or E-AC-3
 )
 
 // tsEntry is what a program map says about an elementary stream.
@@ -29,6 +30,7 @@ type tsEntry struct {
 	language string  // of ISO 639-2
 	name     string  // of what is left out
 	media    bool    // that is video or audio
+	video    bool    // it is video, by its stream type
 }
 
 func (e tsEntry) refusal() error { return fmt.Errorf("PID %d: unsupported codec %s", e.pid, e.name) }
@@ -165,11 +167,11 @@ func (r *tsReader) choose(last bool) error {
 			return nil
 		}
 		all = append(all, p.entries...)
-		if slices.ContainsFunc(p.entries, func(e tsEntry) bool { return e.codec != 0 && e.codec != tsMPEGAudio }) {
+		if slices.ContainsFunc(p.entries, func(e tsEntry) bool { return e.codec != 0 && e.codec != tsMPEGAudio && e.codec != tsDolby }) {
 			best = p
 			break
 		}
-		if best == nil && slices.ContainsFunc(p.entries, func(e tsEntry) bool { return e.codec != 0 }) { // mostly it is MP2
+		if best == nil && slices.ContainsFunc(p.entries, func(e tsEntry) bool { return e.codec != 0 }) { // mostly the audio of video that is not carried
 			best = p
 		}
 	}
@@ -204,20 +206,25 @@ func (r *tsReader) choose(last bool) error {
 	return nil
 }
 
-// tsCodecs are the stream types that are carried. Opus is private data with a descriptor.
-var tsCodecs = map[byte]tsCodec{0x03: tsMPEGAudio, 0x04: tsMPEGAudio, 0x0F: tsAAC, 0x1B: tsH264, 0x24: tsH265}
+// tsCodecs are the stream types that are carried. Opus is private data with a descriptor, and so is AC-3 in DVB.
+var tsCodecs = map[byte]tsCodec{
+	0x03: tsMPEGAudio, 0x04: tsMPEGAudio, 0x0F: tsAAC, 0x1B: tsH264, 0x24: tsH265, 0x81: tsDolby, 0x84: tsDolby, 0x87: tsDolby,
+}
+
+// tsVideoTypes are the stream types of video that is left out.
+var tsVideoTypes = []byte{0x01, 0x02, 0x10, 0x20, 0x21, 0x32, 0x33, 0x42, 0xD1, 0xDB, 0xEA}
 
 // The names of video and audio that is left out: by stream type, by the tag of a descriptor of DVB (ETSI EN 300 468, table 12) and
 // its extension, and by a registration descriptor.
 var (
 	tsTypeNames = map[byte]string{
 		0x01: "MPEG-1 video", 0x02: "MPEG-2 video", 0x10: "MPEG-4 video", 0x11: "AAC in LATM", 0x1C: "AAC without ADTS", 0x20: "H.264 MVC",
-		0x21: "JPEG 2000", 0x2D: "MPEG-H audio", 0x2E: "MPEG-H audio", 0x32: "JPEG XS", 0x33: "H.266", 0x42: "AVS", 0x80: "LPCM", 0x81: "AC-3", 0x82: "DTS",
-		0x83: "TrueHD", 0x84: "E-AC-3", 0x85: "DTS", 0x87: "E-AC-3", 0x88: "DTS", 0x8A: "DTS", 0xCF: "encrypted AAC", 0xD1: "Dirac", 0xDB: "encrypted H.264", 0xEA: "VC-1",
+		0x21: "JPEG 2000", 0x2D: "MPEG-H audio", 0x2E: "MPEG-H audio", 0x32: "JPEG XS", 0x33: "H.266", 0x42: "AVS", 0x80: "LPCM", 0x82: "DTS",
+		0x83: "TrueHD", 0x85: "DTS", 0x88: "DTS", 0x8A: "DTS", 0xCF: "encrypted AAC", 0xD1: "Dirac", 0xDB: "encrypted H.264", 0xEA: "VC-1",
 	}
 	tsDescriptorNames = map[string]string{
-		"\x6A": "AC-3", "\x7A": "E-AC-3", "\x7B": "DTS", "\x7C": "AAC as private data", "\x7F\x0E": "DTS", "\x7F\x15": "AC-4", "\x7F\x21": "DTS",
-		"\x05AC-3": "AC-3", "\x05EAC3": "E-AC-3", "\x05AC-4": "AC-4", "\x05DTS1": "DTS", "\x05DTS2": "DTS", "\x05DTS3": "DTS", "\x05BSSD": "SMPTE 302M",
+		"\x7B": "DTS", "\x7C": "AAC as private data", "\x7F\x0E": "DTS", "\x7F\x15": "AC-4", "\x7F\x21": "DTS",
+		"\x05AC-4": "AC-4", "\x05DTS1": "DTS", "\x05DTS2": "DTS", "\x05DTS3": "DTS", "\x05BSSD": "SMPTE 302M",
 		"\x05AV01": "AV1 in MPEG-TS", "\x05VC-1": "VC-1",
 	}
 	tsDataNames = map[string]string{"\x56": "teletext", "\x59": "subtitles", "\x05KLVA": "KLV data", "\x05ID3 ": "ID3 tags", "\x26": "metadata"}
@@ -289,7 +296,7 @@ func describeStream(kind byte, descriptors []byte) tsEntry {
 		return tsEntry{codec: codec}
 	}
 	if name := tsTypeNames[kind]; name != "" {
-		return tsEntry{name: name, media: true}
+		return tsEntry{name: name, media: true, video: slices.Contains(tsVideoTypes, kind)}
 	}
 	e := tsEntry{name: fmt.Sprintf("data of stream type %#02x", kind)}
 	for f := (fields{b: descriptors}); len(f.b) > 0; {
@@ -298,6 +305,8 @@ func describeStream(kind byte, descriptors []byte) tsEntry {
 		switch {
 		case key == "\x05Opus" && kind == private:
 			e = tsEntry{codec: tsOpus, channels: 2}
+		case key == "\x6A", key == "\x7A", key == "\x05AC-3", key == "\x05EAC3":
+			return tsEntry{codec: tsDolby}
 		case key == "\x05HEVC":
 			e = tsEntry{codec: tsH265}
 		case key == "\x7F\x80" && e.codec == tsOpus && len(d) >= 2:

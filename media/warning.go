@@ -16,6 +16,7 @@ type Warning struct {
 // The kinds of the warnings of this package. Callers may count their own beside them.
 const (
 	WarnTrack     = "track_skipped" // a track or programme is not carried
+	WarnCodec     = "rare_codec"    // most browsers, HLS and restreams get a track only from a transcoder
 	WarnDamaged   = "damaged_frame" // a frame was lost on the way, or cannot be read
 	WarnNoKey     = "no_key_frame"  // pictures came that no key frame precedes
 	WarnTimestamp = "timestamp"     // a frame got another time, or was dropped for its time

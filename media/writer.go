@@ -9,6 +9,7 @@ import (
 	"time"
 
 	"github.com/moqmesh/moqmesh/internal/replay"
+	"github.com/moqmesh/moqmesh/internal/transcoded"
 	"github.com/moqmesh/moqmesh/moq"
 )
 
@@ -119,12 +120,16 @@ func (w *Writer) Tracks(now time.Time, all []*Track) error {
 	}
 	w.retire()
 	var next []*outgoing
-	for _, t := range all {
+	for _, t := range playableFirst(all) {
 		if o := w.continued(t, all); o != nil && !slices.Contains(next, o) {
 			o.source, next = t, append(next, o)
 			continue
 		}
 		o := &outgoing{Track: t, source: t, name: w.name(t), warn: w.warn, index: w.index}
+		if transcoded.Required(t.Codec) {
+			o.report(WarnCodec, "most browsers, HLS and restreams get "+transcoded.CodecName(t.Codec)+" only from a transcoder",
+				"send AAC, or switch on transcoding for this stream")
+		}
 		priority := uint8(audioPriority)
 		if t.Video {
 			priority = videoPriority
@@ -152,6 +157,19 @@ func (w *Writer) Tracks(now time.Time, all []*Track) error {
 		return err
 	}
 	return w.publish(now)
+}
+
+// playableFirst moves audio that needs a transcoder to the end, so that other audio gets the first name and is the default.
+func playableFirst(all []*Track) []*Track {
+	var playable, others []*Track
+	for _, t := range all {
+		if transcoded.Required(t.Codec) {
+			others = append(others, t)
+		} else {
+			playable = append(playable, t)
+		}
+	}
+	return append(playable, others...)
 }
 
 // continued returns the track in which one of a new list goes on; nil = none.

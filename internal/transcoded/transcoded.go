@@ -16,4 +16,6 @@ type Origin struct {
 	From string `json:"from"`
 	// Run is the field "run" of the source's catalog; "" = it has none.
 	Run string `json:"run,omitempty"`
+	// Fallback is set for video that only helps a player which cannot decode the source's track: it need not save any bandwidth.
+	Fallback bool `json:"fallback,omitempty"`
 }

@@ -136,7 +136,7 @@ func (o *output) open(ctx context.Context, tracks choice) error {
 	}()
 	o.opened.Store(&tracks)
 	if t := tracks[audio]; t.isOpus() {
-		o.warn("restreaming Opus, which many platforms do not take", "track", t.Name, "cure", cureOpus)
+		o.warn("restreaming Opus, which many platforms do not take", "track", t.Name, "cure", cureAudio)
 	}
 	return nil
 }

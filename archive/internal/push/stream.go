@@ -63,7 +63,7 @@ func (s *stream) run(ctx context.Context, origin *moq.Origin) error {
 	listings := make(chan listing)
 	published := make(chan listing)
 	s.work.Go(func() error { return s.followCatalog(ctx, published) })
-	s.work.Go(func() error { s.replaceOpus(ctx, origin, published, listings); return nil })
+	s.work.Go(func() error { s.replaceAudio(ctx, origin, published, listings); return nil })
 	s.work.Go(func() error { return s.awaitSuccessor(ctx, origin) })
 	s.work.Go(func() error { return s.send(ctx, listings) })
 	return s.work.Wait()

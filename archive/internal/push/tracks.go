@@ -10,10 +10,11 @@ import (
 	"github.com/moqmesh/moqmesh/internal/media/cmaf"
 	"github.com/moqmesh/moqmesh/internal/media/container"
 	"github.com/moqmesh/moqmesh/internal/media/hlsindex/feed"
+	"github.com/moqmesh/moqmesh/internal/transcoded"
 	"github.com/moqmesh/moqmesh/media"
 )
 
-// track is a track of the broadcast that RTMP can carry.
+// track is a track of the broadcast that RTMP can carry, or audio that a transcoder can make such a track of.
 type track struct {
 	container.Track
 	init       *cmaf.Init
@@ -24,6 +25,12 @@ type track struct {
 func (t *track) isTranscoded() bool { return t != nil && t.transcoder.Broadcast != nil }
 
 func (t *track) isOpus() bool { return t != nil && t.codec.fourCC == "Opus" }
+
+// needsAAC reports whether the track is sent only as a transcoder's AAC.
+func (t *track) needsAAC() bool { return t != nil && transcoded.Required(t.Codec) }
+
+// wantsAAC reports whether a transcoder's AAC is sent in place of the track, if there is any.
+func (t *track) wantsAAC() bool { return t.isOpus() || t.needsAAC() }
 
 func (t *track) time(units int64) time.Duration {
 	return (&media.Track{Timescale: t.init.Timescale}).Time(units)
@@ -42,7 +49,7 @@ func choose(l feed.Listing) (chosen choice, skipped []error) {
 	for _, listed := range l.Tracks {
 		t := &track{Track: listed, init: listed.Parsed}
 		var err error
-		if t.codec, err = codecOf(t); err != nil {
+		if t.codec, err = codecOf(t); err != nil && !t.needsAAC() {
 			skipped = append(skipped, fmt.Errorf("track %q: %w", t.Name, err))
 		} else if best := chosen[t.kind()]; best == nil || t.beats(best) {
 			chosen[t.kind()] = t
@@ -62,6 +69,9 @@ func (t *track) kind() int {
 }
 
 func (t *track) beats(o *track) bool {
+	if t.needsAAC() != o.needsAAC() {
+		return o.needsAAC()
+	}
 	if usual := t.codec.fourCC == ""; usual != (o.codec.fourCC == "") {
 		return usual
 	}

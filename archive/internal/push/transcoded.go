@@ -6,20 +6,21 @@ import (
 
 	"github.com/moqmesh/moqmesh/internal/media/hlsindex/feed"
 	"github.com/moqmesh/moqmesh/internal/timing"
+	"github.com/moqmesh/moqmesh/internal/transcoded"
 	"github.com/moqmesh/moqmesh/moq"
 )
 
-const cureOpus = "publish AAC, or have moqmesh-transcode transcode this broadcast"
+const cureAudio = "publish AAC, or have moqmesh-transcode transcode this broadcast"
 
-// announceTimeout is how long a broadcast with Opus waits for a transcoder to announce itself. Both hear of it at the same time.
+// announceTimeout is how long a broadcast that wants AAC waits for a transcoder to announce itself. Both hear of it at the same time.
 const announceTimeout = 500 * time.Millisecond
 
-// replaceOpus passes listings on, with a transcoder's AAC in place of Opus, and closes out after the last.
-func (s *stream) replaceOpus(ctx context.Context, origin *moq.Origin, in <-chan listing, out chan<- listing) {
+// replaceAudio passes listings on, with a transcoder's AAC in place of other audio, and closes out after the last.
+func (s *stream) replaceAudio(ctx context.Context, origin *moq.Origin, in <-chan listing, out chan<- listing) {
 	var (
 		published listing
 		offer     feed.Offer
-		offers    chan feed.Offer // nil until there is Opus, since following a transcoder takes one of its places
+		offers    chan feed.Offer // nil until AAC is wanted, since following a transcoder has it prepare all renditions
 		since     time.Time       // when that was
 		timeout   <-chan time.Time
 	)
@@ -36,7 +37,7 @@ func (s *stream) replaceOpus(ctx context.Context, origin *moq.Origin, in <-chan 
 		case <-ctx.Done():
 			return
 		}
-		if offers == nil && published.tracks[audio].isOpus() {
+		if offers == nil && published.tracks[audio].wantsAAC() {
 			offers, since = make(chan feed.Offer), time.Now()
 			s.work.Go(func() error {
 				feed.Offers(ctx, origin, s.Broadcast, func(o feed.Offer) { deliver(ctx, offers, o) })
@@ -50,7 +51,7 @@ func (s *stream) replaceOpus(ctx context.Context, origin *moq.Origin, in <-chan 
 			continue
 		}
 		if in != nil && published.tracks[audio] != nil && next.tracks[audio] == nil {
-			s.warn("restreaming silence until a transcoder makes AAC again", "cure", "check moqmesh-transcode, and run a second one as a standby")
+			s.warnOfMissingAAC(published.tracks[audio])
 		}
 		if in != nil || offers != nil {
 			deliver(ctx, out, next)
@@ -66,7 +67,7 @@ func (s *stream) replaceOpus(ctx context.Context, origin *moq.Origin, in <-chan 
 // withAAC returns what to send, or how much longer to wait for a transcoder. A connection that has begun with AAC gets silence
 // while there is none: Opus would take a new connection, which the platform may refuse.
 func (s *stream) withAAC(l listing, offer feed.Offer, waited time.Duration) (_ listing, wait time.Duration) {
-	if !l.tracks[audio].isOpus() {
+	if !l.tracks[audio].wantsAAC() {
 		return l, 0
 	}
 	switch aac, opened := offeredAAC(l, offer), s.opened.Load(); {
@@ -79,7 +80,18 @@ func (s *stream) withAAC(l listing, offer feed.Offer, waited time.Duration) (_ l
 	case opened == nil:
 		wait = announceTimeout - waited
 	}
+	if l.tracks[audio].needsAAC() {
+		l.tracks[audio] = nil
+	}
 	return l, wait
+}
+
+func (s *stream) warnOfMissingAAC(from *track) {
+	if opened := s.opened.Load(); opened != nil && opened[audio].isTranscoded() {
+		s.warn("restreaming silence until a transcoder makes AAC again", "cure", "check moqmesh-transcode, and run a second one as a standby")
+		return
+	}
+	s.warn("restreaming without audio until a transcoder makes AAC of it", "track", from.Name, "reason", transcoded.CodecName(from.Codec)+" is not restreamed", "cure", cureAudio)
 }
 
 // offeredAAC returns the track that is made of a listing's audio; nil = none is.

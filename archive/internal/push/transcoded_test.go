@@ -73,7 +73,7 @@ func TestOpusWithoutItsAAC(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		r := newOpusRig(t)
 		r.transcode("another track")
-		if r.play(8 * time.Second); r.log.Count(cureOpus) != 1 || !r.Status()[0].Sending {
+		if r.play(8 * time.Second); r.log.Count(cureAudio) != 1 || !r.Status()[0].Sending {
 			t.Errorf("want Opus to be sent, with advice:\n%s", r.log.String())
 		}
 	})
@@ -90,6 +90,40 @@ func TestSlowWorkerCostsNoVideo(t *testing.T) {
 		r.expect(true, 0, 1)
 		if sent := len(r.taken()[0].times[videoMessage]); sent != 390 {
 			t.Errorf("%d of 390 video frames were sent", sent)
+		}
+	})
+}
+
+// The video goes out alone until there is AAC, which takes a new connection.
+func TestAC3IsSentOnlyAsAAC(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		r := newStoppedRig(t)
+		r.list(videoSection(""), audioSection("ac-3"))
+		go r.Run(t.Context())
+		r.play(4 * time.Second)
+		if s := r.taken()[0]; len(s.times[videoMessage]) < 30 || len(s.times[audioMessage]) > 0 || r.log.Count("AC-3 is not restreamed") != 1 {
+			t.Fatalf("want video alone, and a warning: %v\n%s", s.times, r.log.String())
+		}
+		r.transcode("audio")
+		r.play(8 * time.Second)
+		if all := r.taken(); len(all) != 2 || len(all[1].times[audioMessage])-all[1].silent < 30 {
+			t.Errorf("%d connections, want a second with AAC:\n%s", len(all), r.log.String())
+		}
+	})
+}
+
+func TestAC3AloneWaitsForItsAAC(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		r := newStoppedRig(t)
+		r.list(audioSection("ac-3"))
+		go r.Run(t.Context())
+		if r.play(4 * time.Second); len(r.taken()) > 0 || r.log.Count("AC-3 is not restreamed") != 1 {
+			t.Fatalf("want no connection, and a warning:\n%s", r.log.String())
+		}
+		r.transcode("audio")
+		r.play(8 * time.Second)
+		if all := r.taken(); len(all) != 1 || len(all[0].times[audioMessage]) < 30 {
+			t.Errorf("%d connections, want one with AAC:\n%s", len(all), r.log.String())
 		}
 	})
 }

@@ -6,6 +6,7 @@ import (
 
 	"github.com/moqmesh/moqmesh/internal/media/catalog"
 	"github.com/moqmesh/moqmesh/internal/media/hlsindex"
+	"github.com/moqmesh/moqmesh/internal/transcoded"
 )
 
 // Transcoded returns the variant of a rendition that a transcoder makes of another. It has no segments to measure until somebody
@@ -24,10 +25,14 @@ func (v Variant) folder() string { return cmp.Or(v.Transcoded, v.HLS.Name) }
 
 // arrange orders variants. Players start with the first, so transcoded video, which may not be running, follows its original.
 // AAC replaces its original: CODECS names all audio of a group, and a player that lacks Opus would refuse every variant.
+// For the same reason, video goes without audio such as AC-3 while there is no AAC of it.
 func arrange(all []Variant) []Variant {
 	kept := slices.DeleteFunc(slices.Clone(all), func(v Variant) bool {
 		return !v.Video && v.Transcoded == "" && slices.ContainsFunc(all, func(o Variant) bool { return o.Transcoded != "" && o.HLS.Name == v.HLS.Name })
 	})
+	if slices.ContainsFunc(kept, func(v Variant) bool { return v.Video }) {
+		kept = slices.DeleteFunc(kept, func(v Variant) bool { return transcoded.Required(v.Codec) })
+	}
 	slices.SortFunc(kept, func(a, b Variant) int {
 		originalFirst := min(len(a.Transcoded), 1) - min(len(b.Transcoded), 1)
 		return cmp.Or(Compare(a.Rendition, b.Rendition), originalFirst, cmp.Compare(b.Peak, a.Peak), cmp.Compare(a.Transcoded, b.Transcoded))

@@ -37,12 +37,18 @@ func (c Channels) Union(other Channels) Channels {
 	return c
 }
 
+// captionData begins a message of ITU-T T.35 with cc_data: the country, the provider ATSC, its identifier and the type.
+const captionData = "\xb5\x00\x31GA94\x03"
+
+// IsCaptionData reports whether a message of ITU-T T.35 has CEA-608 or CEA-708, be it only padding.
+func IsCaptionData(message []byte) bool { return bytes.HasPrefix(message, []byte(captionData)) }
+
 // Detect returns the channels on which an SEI message with ITU-T T.35 user data starts captions (ATSC A/53 part 4, section
 // 6.2.3). Padding does not count: many encoders send it without ever having captions.
 func Detect(message []byte) (c Channels) {
 	const process, valid, cea708 = 0x40, 4, 2
 	const styles = "\x20\x25\x26\x27\x29" // the commands RCL, RU2 to RU4, and RDC
-	data, ok := bytes.CutPrefix(message, []byte("\xb5\x00\x31GA94\x03"))
+	data, ok := bytes.CutPrefix(message, []byte(captionData))
 	if !ok || len(data) < 2 || data[0]&process == 0 {
 		return c
 	}

@@ -19,7 +19,7 @@ import (
 // Pictures are reordered, lost, less than a millisecond apart, and jump between groups, while ffmpeg's time wraps.
 func TestEachPictureGetsItsOwnTimeBack(t *testing.T) {
 	random := rand.New(rand.NewPCG(1, 1))
-	v := videoStamper{timescale: 90_000, latest: ffmpeg.TimeMask - 20_000}
+	v := videoStamper{timescale: 90_000, latest: ffmpeg.TimeMask - 20_000, captions: func([]byte) []byte { return nil }}
 	var pts int64
 	for group := range uint64(500) {
 		step := []int64{1, 1500, 3003, 90_000}[random.IntN(4)]

@@ -88,7 +88,10 @@ func (e *Encoder) runOnce(ctx context.Context, w *moq.TrackWriter) error {
 
 func (e *Encoder) newStamper() stamper {
 	if e.From.Video {
-		return &videoStamper{timescale: int64(e.From.Parsed.Timescale)}
+		return &videoStamper{
+			timescale: int64(e.From.Parsed.Timescale),
+			captions:  func(frame []byte) []byte { return captionsOf(e.From.Parsed, frame) },
+		}
 	}
 	return &audioStamper{timescale: int64(e.From.Parsed.Timescale)}
 }

@@ -3,7 +3,6 @@ package encode
 import (
 	"cmp"
 	"context"
-	"encoding/binary"
 	"errors"
 	"fmt"
 	"io"
@@ -33,10 +32,13 @@ func CheckVideo(t container.Track) error {
 		return fmt.Errorf("unsupported codec %q: want H.264, H.265, AV1 or VP9", t.Parsed.Format())
 	case int64(width)*int64(height) > ffmpeg.MaxPixels:
 		return fmt.Errorf("%dx%d is larger than 4096x2304", width, height)
-	case t.Parsed.Transfer == cmaf.TransferPQ || t.Parsed.Transfer == cmaf.TransferHLG:
-		return errors.New("HDR is not supported")
 	}
 	return nil
+}
+
+// HDR returns the transfer function of a track of video, if it has a high dynamic range.
+func HDR(t container.Track) ffmpeg.HDR {
+	return map[int]ffmpeg.HDR{cmaf.TransferPQ: ffmpeg.PQ, cmaf.TransferHLG: ffmpeg.HLG}[t.Parsed.Transfer]
 }
 
 // Prepare sets Format. For video it encodes the first picture of the source's newest group.
@@ -151,22 +153,6 @@ func orientation(init *cmaf.Init) []byte {
 		return nil
 	}
 	return tkhd[len(tkhd)-matrixAndSize:][:twoRows]
-}
-
-// prepareAudio turns the source's dOps into an OpusHead (RFC 7845, section 5.1), which has the same fields in the other byte
-// order. Its pre-skip is 0, since decoding begins in mid-stream.
-func (e *Encoder) prepareAudio() error {
-	const channels, gain, mapping = 1, 8, 10
-	dOps := e.From.Parsed.EntryBox("dOps")
-	if len(dOps) <= mapping || dOps[channels] == 0 {
-		return errors.New("the init segment does not describe the Opus track")
-	}
-	head := slices.Concat([]byte("OpusHead"), []byte{1, dOps[channels], 0, 0}, binary.LittleEndian.AppendUint32(nil, ffmpeg.SampleRate),
-		[]byte{dOps[gain+1], dOps[gain]}, dOps[mapping:])
-	e.input = ffmpeg.Input{Codec: "A_OPUS", Config: head, Channels: int(dOps[channels])}
-	aac := catalog.Rendition{Codec: "mp4a.40.2", SampleRate: ffmpeg.SampleRate, Channels: e.Output.Channels}
-	aac.Language = cmp.Or(e.From.Parsed.Language, e.From.Language)
-	return e.describe(aac, nil, ffmpeg.SampleRate)
 }
 
 // describe sets Format. The init segment is made as for a publisher that sends bare frames.

@@ -24,29 +24,34 @@ const (
 	resumeStep = 1000
 	// maxPending bounds the samples that ffmpeg has not returned yet. Its pipe holds fewer.
 	maxPending = 8192
+	// maxPendingCaptions bounds the bytes of their captions. Television has 1,200 a second.
+	maxPendingCaptions = 1 << 20
 )
 
 var (
 	errJump        = errors.New("the source's time has jumped")
 	errUndecodable = errors.New("the picture refers to one before the first")
+	errCaptions    = errors.New("the source has more than 1 MiB of captions at once")
 	errNoMedia     = errors.New("ffmpeg returns nothing: the source may be damaged, or the host overloaded")
 )
 
 func rescale(n, from, to int64) int64 { return n/from*to + n%from*to/from }
 
 // videoStamper identifies pictures by their time. ffmpeg gets times that are distinct, have no jumps, and are even
-// for key frames.
+// for key frames. Each picture also gets back its captions.
 type videoStamper struct {
-	timescale int64
-	offset    int64     // from the source's milliseconds to ffmpeg's
-	latest    int64     // of those for ffmpeg; 0 = none yet
-	begun     bool      // the first key frame has come back
-	pending   []picture // ordered by time
+	timescale    int64
+	captions     func(frame []byte) []byte // returns those of a frame of the source, as captionsOf does
+	captionBytes int                       // in pending
+	offset       int64                     // from the source's milliseconds to ffmpeg's
+	latest       int64                     // of those for ffmpeg; 0 = none yet
+	begun        bool                      // the first key frame has come back
+	pending      []picture                 // ordered by time
 }
 
 type picture struct {
-	ms int64
-	Sample
+	ms     int64
+	Sample // its payload is only the captions
 }
 
 func (v *videoStamper) in(s Sample) (int64, error) {
@@ -68,7 +73,11 @@ func (v *videoStamper) in(s Sample) (int64, error) {
 	for ; taken; at, taken = v.find(ms) {
 		ms += 2
 	}
-	s.Payload = nil
+	s.Payload = v.captions(s.Payload)
+	v.captionBytes += len(s.Payload)
+	if v.captionBytes > maxPendingCaptions {
+		return 0, errCaptions
+	}
 	v.pending, v.latest = slices.Insert(v.pending, at, picture{ms, s}), max(v.latest, ms)
 	return ms, nil
 }
@@ -84,8 +93,12 @@ func (v *videoStamper) out(p ffmpeg.Packet) (Sample, bool) {
 		return Sample{}, false
 	}
 	s := v.pending[at].Sample
-	v.pending = v.pending[at+1:] // earlier ones could not be decoded
-	s.DTS, s.Key, s.Payload = s.PTS, p.Key, p.Data
+	var captions []byte
+	for _, done := range v.pending[:at+1] { // earlier ones could not be decoded, but their text is still needed
+		captions = append(captions, done.Payload...)
+	}
+	v.pending, v.captionBytes = slices.Delete(v.pending, 0, at+1), v.captionBytes-len(captions)
+	s.DTS, s.Key, s.Payload = s.PTS, p.Key, withCaptions(p.Data, captions)
 	return s, true
 }
 

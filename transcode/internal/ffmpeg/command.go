@@ -17,7 +17,7 @@ import (
 const (
 	// DefaultEncoder is the encoder whose options are built in.
 	DefaultEncoder = "libx264"
-	// SampleRate is that of Opus, and of the AAC that is made of it.
+	// SampleRate is that of Opus, and of the AAC that a process makes.
 	SampleRate = 48_000
 	// MaxPixels is the size of the largest picture that is decoded.
 	MaxPixels = 4096 * 2304
@@ -47,6 +47,7 @@ type Output struct {
 	Bitrate       int
 	Width, Height int
 	Deinterlace   bool
+	ToneMap       HDR // of the source
 	Channels      int
 }
 
@@ -82,13 +83,6 @@ func audioOptions(out Output) []string {
 }
 
 func (p Program) videoOptions(out Output, frameRate float64) []string {
-	filter := fmt.Sprintf("scale=%d:%d:out_range=tv,setsar=1,format=yuv420p", out.Width, out.Height)
-	if out.Deinterlace {
-		filter = "field=top," + filter // unlike yadif, it does not wait for the next picture
-	}
-	if p.Filter != "" {
-		filter += "," + p.Filter
-	}
 	options := fmt.Sprintf("-enc_time_base 1:1000 -force_key_frames "+atEvenTimes+" -g 8192 -bf 0 -threads %d -b:v %d -maxrate %[2]d -bufsize %d",
 		threads(out.Width*out.Height, frameRate, pixelsPerThread), out.Bitrate, out.Bitrate/2)
 	if p.Encoder == DefaultEncoder { // with zerolatency, x264 spends its bits by the frame rate and ignores timestamps
@@ -97,7 +91,7 @@ func (p Program) videoOptions(out Output, frameRate float64) []string {
 			options += " -level 3.0"
 		}
 	}
-	return slices.Concat([]string{"-vf", filter, "-c:v", p.Encoder}, strings.Fields(options), p.Options)
+	return slices.Concat([]string{"-vf", p.filters(out), "-c:v", p.Encoder}, strings.Fields(options), p.Options)
 }
 
 // Check encodes a few pictures, to find out whether the program and its encoder work.

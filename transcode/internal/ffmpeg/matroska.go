@@ -13,9 +13,9 @@ type Input struct {
 	Codec  string // Matroska's CodecID, such as "V_VP9"
 	Config []byte // its CodecPrivate
 
-	Width, Height int // of video
-	FrameRate     float64
-	Channels      int // of audio
+	Width, Height        int // of video
+	FrameRate            float64
+	SampleRate, Channels int // of audio
 }
 
 // The ids of elements (RFC 8794, section 11.2, and RFC 9559, section 5).
@@ -41,7 +41,7 @@ func (in Input) header() []byte {
 	}
 	if in.Channels > 0 {
 		track = append(track, number(idTrackType, audio),
-			element(idAudio, number(idFrequency, math.Float64bits(SampleRate)), number(idChannels, uint64(in.Channels))))
+			element(idAudio, number(idFrequency, math.Float64bits(float64(in.SampleRate))), number(idChannels, uint64(in.Channels))))
 	} else {
 		track = append(track, number(idTrackType, video), number(idDefaultDuration, uint64(float64(time.Second)/in.FrameRate)),
 			element(idVideo, number(idPixelWidth, uint64(in.Width)), number(idPixelHeight, uint64(in.Height))))

@@ -56,3 +56,25 @@ func TestNeverLargerThanTheSource(t *testing.T) {
 		}
 	}
 }
+
+func TestFallbacks(t *testing.T) {
+	l, _ := Parse(Default)
+	for source, want := range map[Source]string{
+		{1920, 1080, 0, 1e5}:      "1920x1080:4980k 1280x720:2500k 854x480:1000k 426x240:400k 256x144:150k ",
+		{854, 480, 0, 9e6}:        "854x480:1000k 428x240:400k 256x144:150k ",
+		{720, 576, 16.0 / 9, 4e6}: "1024x576:1710k 426x240:400k 256x144:150k ",
+		{181, 321, 1e300, 0}:      "180x320:240k ",
+		{}:                        "",
+	} {
+		got := ""
+		for _, r := range l.Fallbacks(source) {
+			got += fmt.Sprintf("%dx%d:%dk ", r.Width, r.Height, r.Bitrate/1000)
+		}
+		if got != want {
+			t.Errorf("%v: %s, want %s", source, got, want)
+		}
+	}
+	if got := Ladder(nil).Fallbacks(Source{Width: 64, Height: 64}); got != nil {
+		t.Errorf("an empty ladder has %v", got)
+	}
+}

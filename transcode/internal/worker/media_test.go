@@ -5,6 +5,7 @@ import (
 	"encoding/binary"
 	"math"
 	"slices"
+	"strings"
 	"testing"
 
 	"github.com/moqmesh/moqmesh/internal/media/container"
@@ -12,8 +13,8 @@ import (
 	"github.com/moqmesh/moqmesh/transcode/internal/encode"
 )
 
-// transcodeAll returns a source and its one rendition, each as a viewer got it.
-func transcodeAll(t *testing.T, args string, edit func(*camera)) (source, made *viewer, format container.Track) {
+// transcodeAll returns a source and one of its renditions, each as a viewer got it.
+func transcodeAll(t *testing.T, args, step string, edit func(*camera)) (source, made *viewer, format container.Track) {
 	s := newStudio(t, nil)
 	c := s.publish("cam", args)
 	if edit != nil {
@@ -21,7 +22,7 @@ func transcodeAll(t *testing.T, args string, edit func(*camera)) (source, made *
 	}
 	from, _ := s.only(c.b)
 	b, _ := s.take("cam")
-	format, _ = s.only(b)
+	format = s.step(b, step)
 	source, made = s.watch(c.b, from), s.watch(b, format)
 	for n := 1; ; n++ {
 		if from.Video || n == 1 {
@@ -52,15 +53,15 @@ func TestVideoKeepsGroupsAndTimestamps(t *testing.T) {
 		"anamorphic, interlaced":   {x264 + "-vf setsar=3/4 -flags +ildct -f mpegts", 72, 54},
 		"intra refresh":            {x264 + "-tune zerolatency -intra-refresh 1 -f mpegts", 96, 54},
 		"10 bits, 4:2:2":           {x264 + "-pix_fmt yuv422p10le" + mp4, 96, 54},
-		"H.265, open GOPs":         {picture + "-c:v libx265 -preset ultrafast -x265-params log-level=none" + mp4, 96, 54},
+		"H.265, open GOPs":         {x265 + mp4, 96, 54},
 		"VP9":                      {picture + "-c:v libvpx-vp9 -deadline realtime -cpu-used 8" + mp4, 96, 54},
-		"AV1":                      {picture + "-c:v libaom-av1 -usage realtime -cpu-used 8" + mp4, 96, 54},
+		"AV1":                      {av1 + mp4, 96, 54},
 	} {
 		t.Run(name, func(t *testing.T) {
 			if name != "B-frames, irregular GOPs" {
 				testtool.Slow(t)
 			}
-			source, made, format := transcodeAll(t, c.args, nil)
+			source, made, format := transcodeAll(t, c.args, "54p", nil)
 			if format.Width != c.width || format.Height != c.height {
 				t.Errorf("%dx%d, want %dx%d", format.Width, format.Height, c.width, c.height)
 			}
@@ -124,21 +125,42 @@ func TestNoPictureIsHeldBack(t *testing.T) {
 func TestAACStaysInTime(t *testing.T) {
 	t.Parallel()
 	const rate = 48_000
-	for name, lost := range map[string]int{"whole": 0, "a gap of half a second": 25} {
+	const mov = " -f mov -movflags empty_moov -frag_duration 100000"
+	for name, c := range map[string]struct {
+		args           string
+		lost, channels int
+		priming        float64 // the seconds that the source's encoder puts before its input, unless the container says so
+	}{
+		"Opus":                   {"-c:a libopus" + mp4, 0, 1, 0},
+		"a gap of half a second": {"-c:a libopus" + mp4, 25, 1, 0},
+		"AC-3 in 5.1":            {"-c:a ac3 -ac 6 -f mpegts", 5, 2, 256.0 / 48_000},
+		"E-AC-3":                 {"-c:a eac3 -f mpegts", 5, 1, 256.0 / 48_000},
+		"MP2 at 44.1 kHz":        {"-c:a mp2 -ar 44100 -f mpegts", 5, 1, 481.0 / 44_100},
+		"A-law":                  {"-c:a pcm_alaw -ar 8000" + mov, 5, 1, 0},
+		"mu-law":                 {"-c:a pcm_mulaw -ar 8000" + mov, 5, 1, 0},
+		"FLAC":                   {"-c:a flac -frame_size 1024 -strict -2" + mp4, 5, 1, 0},
+	} {
 		t.Run(name, func(t *testing.T) {
-			source, made, format := transcodeAll(t, "-f lavfi -i sine=r=48000:d=1,adelay=3000 -c:a libopus -metadata:s language=spa"+mp4,
-				func(c *camera) { c.samples = slices.Delete(c.samples, 30, 30+lost) })
-			if format.Codec != "mp4a.40.2" || format.Channels != 1 || format.Parsed.Language != "es" {
+			if name != "Opus" && name != "AC-3 in 5.1" {
+				testtool.Slow(t)
+			}
+			source, made, format := transcodeAll(t, "-f lavfi -i sine=r=48000:d=1,volume=4,adelay=3000 -metadata:s language=spa "+c.args, "aac",
+				func(cam *camera) { cam.samples = slices.Delete(cam.samples, 30, 30+c.lost) })
+			language := "es"
+			if strings.HasSuffix(c.args, mov) { // which has the codes of the Macintosh
+				language = ""
+			}
+			if format.Codec != "mp4a.40.2" || format.Channels != c.channels || format.Parsed.Language != language {
 				t.Errorf("%s with %d channels in %q", format.Codec, format.Channels, format.Parsed.Language)
 			}
 			if !slices.Equal(made.groups(), source.groups()) {
 				t.Errorf("groups %v, want %v", made.groups(), source.groups())
 			}
-			pcm, onset := runFFmpeg(t, made.file, "-i - -f s16le"), 0
+			pcm, onset := runFFmpeg(t, made.file, "-i - -ac 1 -f s16le"), 0
 			for 2*onset < len(pcm) && int16(binary.LittleEndian.Uint16(pcm[2*onset:])) < 2000 {
 				onset++
 			}
-			if at := float64(made.got()[0].PTS-source.got()[0].PTS+int64(onset)) / rate; math.Abs(at-3) > 0.01 {
+			if at := float64(made.got()[0].PTS+int64(onset))/rate - source.start() - c.priming; math.Abs(at-3) > 0.01 {
 				t.Errorf("the tone begins at %.3f s, want 3", at)
 			}
 		})

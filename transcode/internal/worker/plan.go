@@ -33,37 +33,70 @@ func (p plan) same(o plan) bool {
 }
 
 // planFor returns the renditions for a version of the source's catalog, and why it leaves tracks out. They are the steps below
-// the source's smallest video, and AAC for each track of Opus.
+// the source's smallest video, and H.264 or AAC for what not every browser plays.
 func planFor(l feed.Listing, steps ladder.Ladder) (plans []plan, skipped error) {
 	reasons := slices.Clone(l.Skipped)
-	add := func(name string, from container.Track, output ffmpeg.Output) {
-		plans = append(plans, plan{transcoded.Origin{Name: name, From: from.Name, Run: l.Run()}, from, output})
-	}
 	var video []container.Track
 	for _, t := range l.Tracks {
+		var err error
 		switch {
 		case t.Video:
-			if err := encode.CheckVideo(t); err != nil {
-				reasons = append(reasons, fmt.Errorf("track %q: %w", t.Name, err))
-			} else {
+			if err = encode.CheckVideo(t); err == nil {
 				video = append(video, t)
 			}
-		case t.Parsed.Format() != "Opus":
+		case playsEverywhere(t):
 		case len(plans) == maxAudioTracks:
-			reasons = append(reasons, fmt.Errorf("track %q: more than %d tracks of Opus", t.Name, maxAudioTracks))
+			err = fmt.Errorf("more than %d tracks of audio need AAC", maxAudioTracks)
 		default:
-			_, channels := t.Parsed.Audio()
-			channels = min(max(channels, 1), 2)
-			add(audioName(len(plans)), t, ffmpeg.Output{Bitrate: channels * channelBitrate, Channels: channels})
+			if err = encode.CheckAudio(t); err == nil {
+				plans = append(plans, audioPlan(l, t, len(plans)))
+			}
+		}
+		if err != nil {
+			reasons = append(reasons, fmt.Errorf("track %q: %w", t.Name, err))
 		}
 	}
-	if video != nil {
-		from := slices.MinFunc(video, func(a, b container.Track) int { return cmp.Compare(pixels(a), pixels(b)) })
-		for _, rung := range steps.Below(sourceOf(l, from)) {
-			add(rung.Name(), from, ffmpeg.Output{Bitrate: rung.Bitrate, Width: rung.Width, Height: rung.Height})
+	return append(plans, videoPlans(l, video, steps)...), errors.Join(reasons...)
+}
+
+// playsEverywhere reports whether all browsers play a track: it is AAC, MP3, or H.264 of 8 bits in 4:2:0 and SDR.
+func playsEverywhere(t container.Track) bool {
+	const baseline, main, high = 66, 77, 100 // profile_idc (H.264, annex A)
+	if !t.Video {
+		return t.Parsed.Format() == "mp4a" || t.Parsed.Format() == ".mp3"
+	}
+	avcC := t.Parsed.EntryBox("avcC")
+	return len(avcC) > 1 && slices.Contains([]byte{baseline, main, high}, avcC[1]) && encode.HDR(t) == ""
+}
+
+func audioPlan(l feed.Listing, from container.Track, index int) plan {
+	_, channels := from.Parsed.Audio()
+	channels = min(max(channels, 1), 2)
+	origin := transcoded.Origin{Name: audioName(index), From: from.Name, Run: l.Run()}
+	return plan{origin, from, ffmpeg.Output{Bitrate: channels * channelBitrate, Channels: channels}}
+}
+
+// videoPlans returns the steps below the smallest track. If none plays everywhere, the fallbacks of the largest fill in the rest.
+func videoPlans(l feed.Listing, video []container.Track, steps ladder.Ladder) (plans []plan) {
+	if video == nil {
+		return nil
+	}
+	add := func(from container.Track, rungs []ladder.Rung, fallback bool) {
+		for _, rung := range rungs {
+			if !slices.ContainsFunc(plans, func(p plan) bool { return p.origin.Name == rung.Name() }) {
+				origin := transcoded.Origin{Name: rung.Name(), From: from.Name, Run: l.Run(), Fallback: fallback}
+				output := ffmpeg.Output{Bitrate: rung.Bitrate, Width: rung.Width, Height: rung.Height, ToneMap: encode.HDR(from)}
+				plans = append(plans, plan{origin, from, output})
+			}
 		}
 	}
-	return plans, errors.Join(reasons...)
+	bySize := func(a, b container.Track) int { return cmp.Compare(pixels(a), pixels(b)) }
+	smallest, largest := slices.MinFunc(video, bySize), slices.MaxFunc(video, bySize)
+	add(smallest, steps.Below(sourceOf(l, smallest)), false)
+	if !slices.ContainsFunc(video, playsEverywhere) {
+		add(largest, steps.Fallbacks(sourceOf(l, largest)), true)
+	}
+	return plans
 }
 
 func audioName(index int) string {

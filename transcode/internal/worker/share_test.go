@@ -171,7 +171,7 @@ func TestEncoderThatOutgrowsTheMemoryIsEvicted(t *testing.T) {
 	b, _ := s.take("a/1")
 	format, _ := s.only(b)
 	s.watch(b, format).expectEviction(t)
-	await(t, "a refusal of the next attempt", func() bool { return s.RenditionsRefused.Load() == 1 })
+	await(t, "refusals of the fallback, and of the next attempt", func() bool { return s.RenditionsRefused.Load() == 2 })
 	s.expectShortages(apitypes.Shortage{Resource: "memory", Scope: "a"})
 	if reserved, encoders := s.Reserved(), s.Encoders.Load(); reserved != 0 || encoders != 0 {
 		t.Errorf("%d bytes reserved, and %d encoders", reserved, encoders)

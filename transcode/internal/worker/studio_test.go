@@ -97,6 +97,8 @@ func newStudio(t *testing.T, change func(*Config)) studio {
 const (
 	picture = "-f lavfi -i testsrc2=s=192x108:r=30000/1001:d=3 -pix_fmt yuv420p -b:v 200k -g 15 "
 	x264    = picture + "-c:v libx264 -preset veryfast "
+	x265    = picture + "-c:v libx265 -preset ultrafast -x265-params log-level=none"
+	av1     = picture + "-c:v libaom-av1 -usage realtime -cpu-used 8"
 	mp4     = " -f mp4 -movflags empty_moov+frag_keyframe"
 	plain   = x264 + "-tune zerolatency -f mpegts"
 )
@@ -176,11 +178,29 @@ func (s studio) only(b *moq.Broadcast, not ...string) (track container.Track, li
 	return listing.Tracks[0], listing
 }
 
+// step waits for a catalog with a step of the ladder, and returns its track.
+func (s studio) step(b *moq.Broadcast, name string) (track container.Track) {
+	s.t.Helper()
+	err := feed.Source{Broadcast: b}.Listings(s.ctx, func(l feed.Listing) error {
+		for _, track = range l.Tracks {
+			if track.Transcoded.Name == name {
+				return feed.Done
+			}
+		}
+		return nil
+	})
+	if !errors.Is(err, feed.Done) {
+		s.t.Fatalf("no step %s: %v", name, err)
+	}
+	return track
+}
+
 // viewer collects the samples of a track.
 type viewer struct {
-	leave func()
-	done  chan struct{}
-	err   error // why the subscription has ended; valid once done is closed
+	timescale uint32
+	leave     func()
+	done      chan struct{}
+	err       error // why the subscription has ended; valid once done is closed
 
 	mu      sync.Mutex
 	samples []encode.Sample
@@ -191,7 +211,7 @@ func (s studio) watch(b *moq.Broadcast, t container.Track) *viewer {
 	sub, err := b.Subscribe(moq.TrackKey{Name: t.Name}, moq.SubscribeOptions{MaxAge: time.Minute}, nil)
 	must(s.t, err)
 	ctx, cancel := context.WithCancel(s.ctx)
-	v := &viewer{file: bytes.Clone(t.Init), done: make(chan struct{})}
+	v := &viewer{timescale: t.Parsed.Timescale, file: bytes.Clone(t.Init), done: make(chan struct{})}
 	v.leave = func() { cancel(); <-v.done }
 	s.t.Cleanup(v.leave)
 	go func() {
@@ -225,6 +245,9 @@ func (v *viewer) got() []encode.Sample {
 	defer v.mu.Unlock()
 	return v.samples
 }
+
+// start returns the time of the first sample in seconds.
+func (v *viewer) start() float64 { return float64(v.got()[0].PTS) / float64(v.timescale) }
 
 func (v *viewer) groups() (numbers []uint64) {
 	for _, s := range v.got() {
