@@ -8,6 +8,7 @@ import (
 	"time"
 
 	"github.com/moqmesh/moqmesh/internal/sidepath"
+	"github.com/moqmesh/moqmesh/moq/wire"
 )
 
 const (
@@ -21,6 +22,9 @@ const (
 
 // Path is where the thumbnail of a broadcast is published.
 func Path(source string) string { return sidepath.Thumbnail.Path(source) }
+
+// Fits reports whether the protocols can carry that path, which is longer than the source's.
+func Fits(source string) bool { return wire.PathFits(Path(source)) }
 
 // Header is the first frame of a group.
 type Header struct {

@@ -16,7 +16,6 @@ import (
 	"github.com/moqmesh/moqmesh/internal/throttle"
 	"github.com/moqmesh/moqmesh/internal/thumbnail"
 	"github.com/moqmesh/moqmesh/moq"
-	"github.com/moqmesh/moqmesh/moq/wire"
 )
 
 // Config says what a [Publisher] does.
@@ -121,7 +120,7 @@ func (p *Publisher) Run(ctx context.Context) {
 // review makes or withdraws the offer for a broadcast; source is nil if that has ended. Each publisher gets an offer of its
 // own, so that no JPEG outlives its publisher.
 func (p *Publisher) review(ctx context.Context, path string, source *moq.Broadcast) {
-	selected := source != nil && p.cfg.Select(path) && wire.PathFits(thumbnail.Path(path))
+	selected := source != nil && p.cfg.Select(path) && thumbnail.Fits(path)
 	if o := p.offers[path]; o != nil && (!selected || o.source != source) {
 		o.withdraw()
 		delete(p.offers, path)
