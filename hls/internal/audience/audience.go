@@ -106,6 +106,13 @@ func (a *Audience) Refuses(tokenID string, issued time.Time) bool {
 	return a.rules.NoHLS[tokenid.Stream(tokenID)] || tokenid.LacksHLS(tokenID) && a.confirmed.Before(issued.Add(rulesLag))
 }
 
+// CutsOff reports whether an account serves nobody without a token any more.
+func (a *Audience) CutsOff(scope string) bool {
+	a.mu.Lock()
+	defer a.mu.Unlock()
+	return a.rules.Full[scope]
+}
+
 // Admit notes a request. After ErrUncounted it may still be served.
 func (a *Audience) Admit(now time.Time, v Viewer) error {
 	a.mu.Lock()

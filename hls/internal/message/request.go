@@ -9,6 +9,7 @@ import (
 	"github.com/moqmesh/moqmesh/hls/internal/playlist"
 	"github.com/moqmesh/moqmesh/internal/replay"
 	"github.com/moqmesh/moqmesh/internal/sidepath"
+	"github.com/moqmesh/moqmesh/internal/thumbnail"
 	"github.com/moqmesh/moqmesh/moq/wire"
 )
 
@@ -22,11 +23,13 @@ const (
 	InitFile
 	SegmentFile
 	PartFile
+	ThumbnailFile
 )
 
 // Request is a parsed URL:
 //
 //	[/t/TOKEN]/NAME/index.m3u8                   live
+//	[/t/TOKEN]/NAME/thumbnail.jpg
 //	[/t/TOKEN]/NAME/RUN/RENDITION/FILE
 //	[/t/TOKEN]/NAME/.rewind[/RUN]/index.m3u8     recorded
 //	[/t/TOKEN]/NAME/.rewind/RUN[~EDITION]/RENDITION/FILE
@@ -63,7 +66,7 @@ func ParseRequest(path string) (q Request, ok bool) {
 	if !q.parseFile() {
 		return q, false
 	}
-	if q.Kind != MultivariantFile {
+	if q.Kind != MultivariantFile && q.Kind != ThumbnailFile {
 		path, q.Rendition = cutLast(path)
 		path, q.Run = cutLast(path)
 		if !q.parseEdition() || !replay.ValidRun(q.Run) || !replay.ValidRun(q.Rendition) {
@@ -74,6 +77,9 @@ func ParseRequest(path string) (q Request, ok bool) {
 	}
 	path, q.Recorded = strings.CutSuffix(path, "/"+replay.Segment)
 	if !q.Recorded && (q.Timeline || q.Kind == MediaPlaylistFile && q.File != PlaylistName(false, 0)) {
+		return q, false
+	}
+	if q.Recorded && q.Kind == ThumbnailFile {
 		return q, false
 	}
 	q.Timeline = q.Timeline || q.Recorded && q.Run == ""
@@ -115,6 +121,8 @@ func (q *Request) parseFile() (ok bool) {
 	switch name, isPlaylist := strings.CutSuffix(q.File, ".m3u8"); {
 	case q.File == "index.m3u8":
 		q.Kind = MultivariantFile
+	case q.File == thumbnail.File:
+		q.Kind = ThumbnailFile
 	case isPlaylist:
 		name, number, _ := strings.Cut(name, "-")
 		continuations, _ := parseNumber(number, 30)

@@ -12,6 +12,10 @@ import (
 var requests = map[string]*Request{
 	"/a/cam.hang/index.m3u8":             {Broadcast: "a/cam.hang"},
 	"/t/eyA.b.c/cam/r/video/media.m3u8":  {Token: "eyA.b.c", Broadcast: "cam", Run: "r", Rendition: "video", Kind: MediaPlaylistFile},
+	"/t/eyA.b.c/a/cam/thumbnail.jpg":     {Token: "eyA.b.c", Broadcast: "a/cam", Kind: ThumbnailFile},
+	"/cam/.rewind/thumbnail.jpg":         nil,
+	"/cam/.rewind/r/thumbnail.jpg":       nil,
+	"/cam/.thumbnail.hang/thumbnail.jpg": nil,
 	"/t/cam/index.m3u8":                  {Broadcast: "t/cam"},
 	"/cam/r/audio/init-00.mp4":           {Broadcast: "cam", Run: "r", Rendition: "audio", Kind: InitFile},
 	"/cam/r/video/12.m4s":                {Broadcast: "cam", Run: "r", Rendition: "video", Kind: SegmentFile, Part: -1, Media: playlist.File{Sequence: 12}},

@@ -92,7 +92,9 @@ func (s *Service) authorizeViewer(r *http.Request, q *message.Request) (grant au
 	if err == nil {
 		err = s.checkOffered(grant)
 	}
-	if err == nil {
+	if err == nil && q.Kind == message.ThumbnailFile {
+		err = s.checkTraffic(grant)
+	} else if err == nil {
 		err = s.countViewer(r, grant)
 	}
 	if grant.Scope != "" { // tokens that name no stream count as one stream of their account

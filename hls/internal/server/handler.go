@@ -68,6 +68,7 @@ func (s *Service) ServeHTTP(w http.ResponseWriter, r *http.Request) {
 		w.Header().Set("Retry-After", "5")
 	}
 	if err != nil {
+		adviseRetry(w.Header(), q, err)
 		s.fail(w, err)
 	}
 }
@@ -80,7 +81,11 @@ func (s *Service) send(w http.ResponseWriter, r *http.Request, q message.Request
 		return err
 	}
 	defer end()
-	setHeaders(a, w.Header(), parts.Size(body), compressed, grant.Public && !a.Private)
+	if q.Kind == message.ThumbnailFile {
+		setThumbnailHeaders(a, w.Header(), grant.Public)
+	} else {
+		setHeaders(a, w.Header(), parts.Size(body), compressed, grant.Public && !a.Private)
+	}
 	metered := s.gate.Meter(w, r, grant)
 	defer metered.End()
 	for i, p := range body {
@@ -139,6 +144,9 @@ func patiently[T any](ctx context.Context, q message.Request, attempt func() (T,
 }
 
 func (s *Service) answer(ctx context.Context, q message.Request, query string) (message.Response, error) {
+	if q.Kind == message.ThumbnailFile {
+		return s.answerThumbnail(ctx, q)
+	}
 	if q.Recorded {
 		return s.answerRecorded(ctx, q, query)
 	}

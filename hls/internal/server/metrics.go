@@ -14,7 +14,7 @@ import (
 )
 
 var (
-	kindNames = [...]string{message.MultivariantFile: "multivariant", message.MediaPlaylistFile: "playlist", message.InitFile: "init", message.SegmentFile: "segment", message.PartFile: "part"}
+	kindNames = [...]string{message.MultivariantFile: "multivariant", message.MediaPlaylistFile: "playlist", message.InitFile: "init", message.SegmentFile: "segment", message.PartFile: "part", message.ThumbnailFile: "thumbnail"}
 	statuses  = [...]int{http.StatusBadRequest, http.StatusNotFound, http.StatusMethodNotAllowed, http.StatusBadGateway, http.StatusServiceUnavailable}
 )
 
@@ -51,7 +51,7 @@ var Metrics = []Metric{
 		}
 	}},
 	{"moqmesh_hls_broadcasts", "kind", "Broadcasts that are being served: live, own_index (live, and cut by this server), ended or recorded.", false, countRuns},
-	{"moqmesh_hls_responses_total", "kind", "Files that were served: multivariant, playlist, init, segment or part.", true, func(s *Service, put func(float64, ...string)) {
+	{"moqmesh_hls_responses_total", "kind", "Files that were served: multivariant, playlist, init, segment, part or thumbnail.", true, func(s *Service, put func(float64, ...string)) {
 		for kind, name := range kindNames {
 			put(float64(s.counts.served[kind].Load()), name)
 		}

@@ -17,6 +17,7 @@ import (
 	"github.com/moqmesh/moqmesh/hls/internal/message"
 	"github.com/moqmesh/moqmesh/hls/internal/presentation"
 	"github.com/moqmesh/moqmesh/hls/internal/recorded"
+	"github.com/moqmesh/moqmesh/hls/internal/thumbnails"
 	"github.com/moqmesh/moqmesh/hls/internal/upstream"
 	"github.com/moqmesh/moqmesh/internal/handover"
 	"github.com/moqmesh/moqmesh/internal/proc"
@@ -33,16 +34,17 @@ const sweepPeriod = 5 * time.Second
 
 // Service answers the requests of players.
 type Service struct {
-	cfg       Config
-	host      *presentation.Host
-	gate      *httpgate.Gate
-	secrets   *source.Source[secrets] // nil = no CDN has one
-	client    *http.Client            // for the archive
-	slots     *quota.Quota            // of streams and recordings
-	sending   transfers
-	counts    counts
-	shortages quota.Shortages
-	audience  audience.Audience
+	cfg        Config
+	host       *presentation.Host
+	gate       *httpgate.Gate
+	secrets    *source.Source[secrets] // nil = no CDN has one
+	client     *http.Client            // for the archive
+	slots      *quota.Quota            // of streams and recordings
+	sending    transfers
+	thumbnails *thumbnails.Cache
+	counts     counts
+	shortages  quota.Shortages
+	audience   audience.Audience
 
 	mu         sync.Mutex                // guards what follows; it comes before that of a presentation
 	streams    map[string][]*live.Stream // by broadcast, the newest last: their runs are known only once they have started
@@ -59,6 +61,7 @@ func NewService(ctx context.Context, cfg Config, origin *moq.Origin, ready func(
 		streams: make(map[string][]*live.Stream), recordings: make(map[runKey][]*recorded.Recording),
 	}
 	s.sending = transfers{memory: quota.New(memory / 2), evicted: s.evicted, bodies: make(map[bodyKey]*transfer)}
+	s.thumbnails = thumbnails.New(origin, memory/thumbnailShare)
 	s.slots.NoteIn(&s.shortages, "broadcasts")
 	s.host.Cache.Pinned.NoteIn(&s.shortages, "memory")
 	s.sending.memory.NoteIn(&s.shortages, "memory")
@@ -103,6 +106,7 @@ func (s *Service) Drain() {
 	s.mu.Lock()
 	s.closed = true
 	s.mu.Unlock()
+	s.thumbnails.Close()
 	for _, p := range s.all() {
 		p.Common().Stop(message.ErrStopped)
 	}

@@ -58,6 +58,10 @@ func (s *Service) verify(r *http.Request) (id string, err error) {
 
 // servedRun returns the id of the run that a request is for, unless that run or segment is no longer served.
 func (s *Service) servedRun(ctx context.Context, q message.Request) (id string, err error) {
+	if q.Kind == message.ThumbnailFile {
+		a, err := s.answerThumbnail(ctx, q)
+		return a.Run, err
+	}
 	if q.Recorded {
 		return s.announcedRecording(ctx, q)
 	}
