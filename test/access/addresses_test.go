@@ -36,6 +36,7 @@ func (w *world) tryWithoutToken() (wrong error) {
 			// An HLS server keeps the end of a show, and a new owner's address opens with the handover.
 			optional := s.stream().public && !s.stream().seats && !s.stream().deleted && !a.suspended && !a.deleted && !s.live() || s.lasting() && a.held(s.name)
 			wrong = errors.Join(wrong, w.compare("lasting HLS", s.path(), got, optional && got || !optional && s.lasting()))
+			wrong = errors.Join(wrong, w.tryThumbnailWithoutToken(s))
 		}
 	}
 	return wrong
@@ -129,6 +130,7 @@ func (w *world) misuse(a *account, l *link, own string) {
 	jwt := u.Query().Get("jwt")
 	for _, s := range a.shows {
 		got := get(w.hls+"/"+s.path()+"/index.m3u8", jwt) + get(w.relay+"/fetch/"+s.path()+"/catalog.json?jwt="+jwt, "")
+		got += w.thumbnailRun(s.path(), jwt)
 		for run := range s.runs {
 			if run != own {
 				got += get(w.archive+"/clip/"+s.path()+"?to=1&run="+run, jwt)
@@ -166,8 +168,8 @@ func TestCustomerNeedsOnlyTheAPI(t *testing.T) {
 	w.call("POST", "/v1/streams", a.key, `{"namespace":"first"}`, nil)
 	await("/v1/streams", `"rtmp"`, `"hls"`)
 	var made struct {
-		ID, HLS string
-		Ingest  struct{ RTMP string }
+		ID, HLS, Thumbnail string
+		Ingest             struct{ RTMP string }
 	}
 	w.call("POST", "/v1/streams", a.key, `{"namespace":"cam","public":true,"record":true,"with_key":true}`, &made)
 	var encoder *testproc.Process
@@ -179,6 +181,7 @@ func TestCustomerNeedsOnlyTheAPI(t *testing.T) {
 		_, err := request("GET", made.HLS, "", "")
 		return err
 	})
+	w.await(made.Thumbnail) // which counts as no viewer
 	var seat struct{ Token string }
 	w.call("POST", "/v1/play/"+made.ID+"/admit", "", "", &seat)
 	w.await(strings.Replace(made.HLS, "/tn_", "/t/"+seat.Token+"/tn_", 1))

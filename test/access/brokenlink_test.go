@@ -27,8 +27,9 @@ func TestSuccessorBehindABrokenLink(t *testing.T) {
 	w.await(edge + "/fetch/" + path + "/catalog.json?jwt=" + w.member)
 	w.start("moqmesh subscribe %s/?jwt=%s --name %s --media", edge, w.member, path)
 	ways := map[string]func(jwt string) string{
-		"the edge": func(jwt string) string { return get(edge+"/fetch/"+path+"/catalog.json?jwt="+jwt, "") },
-		"HLS":      func(jwt string) string { return get(w.hls+"/"+path+"/index.m3u8", jwt) },
+		"the edge":      func(jwt string) string { return get(edge+"/fetch/"+path+"/catalog.json?jwt="+jwt, "") },
+		"HLS":           func(jwt string) string { return get(w.hls+"/"+path+"/index.m3u8", jwt) },
+		"the thumbnail": func(jwt string) string { return w.thumbnailRun(path, jwt) },
 	}
 	for way, read := range ways {
 		testproc.Eventually(t, way+" has the show", func() error {

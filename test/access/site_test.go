@@ -59,6 +59,8 @@ func newSite(t *testing.T) *site {
 	f.Archive.Set(testfleet.Settings{"auth.key": state.PublicKey}) // the model lists all recordings with the cluster's token
 	f.HLS.Set(testfleet.Settings{"archive.token_file": state.ClusterToken})
 	f.Transcoder.Set(testfleet.Settings{"ladder": "32p:10k", "limits.broadcasts": 20})
+	// The longest interval gives a cached thumbnail the best chance to reach the wrong stream.
+	f.Transcoder.Set(testfleet.Settings{"thumbnails.broadcasts": "all", "thumbnails.interval": "1m", "thumbnails.decoders": 4})
 	f.Start(t, f.Control)
 	f.StartRelays(t)
 	f.Start(t, f.HLS, f.Transcoder, f.Archive)

@@ -126,6 +126,7 @@ func (t *trial) try() error {
 		for _, name := range names {
 			targets[a.scope+"/"+name+"/.probe/"+c.id] = c.publishes(a, name) // hidden, so it is not recorded
 			targets[a.scope+"/"+name+renditions+"/"+c.id] = false
+			targets[a.scope+"/"+name+thumbnailPath+"/"+c.id] = false
 		}
 	}
 	t.session.reopen(t.t.Context(), t.relay+"/?jwt="+c.jwt, slices.Collect(maps.Keys(targets))...)
@@ -137,6 +138,7 @@ func (t *trial) try() error {
 	for _, a := range t.accounts {
 		for _, s := range a.shows {
 			work.Go(func() { t.tryLive(s, announced) })
+			work.Go(func() { t.tryThumbnail(s) })
 			for run := range s.runs {
 				work.Go(func() { t.tryRecording(s, run, list) })
 			}
