@@ -1,9 +1,38 @@
 package media
 
 import (
+	"bytes"
+	"fmt"
 	"strings"
 	"testing"
+
+	"github.com/bluenviron/mediacommon/v2/pkg/formats/mpegts"
+	"github.com/bluenviron/mediacommon/v2/pkg/formats/mpegts/codecs"
 )
+
+// TestCaptionsAfterTheSlicesKeepTheirFrame: with B-frames, those of the next frame in decode order would be in the wrong order.
+func TestCaptionsAfterTheSlicesKeepTheirFrame(t *testing.T) {
+	var b bytes.Buffer
+	track := &mpegts.Track{Codec: new(codecs.H264)}
+	w := &mpegts.Writer{W: &b, Tracks: []*mpegts.Track{track}}
+	err := w.Initialize()
+	unit := func(frame int) []byte { return fmt.Appendf(nil, "\x06\x04\x07frame %d\x80", frame) }
+	for i := 0; i < 3 && err == nil; i++ {
+		err = w.WriteH264(track, int64(i)*3000, int64(i)*3000, [][]byte{testSPS, testPPS, {0x65, 0x88, 0x84}, unit(i)})
+	}
+	if err != nil {
+		t.Fatal(err)
+	}
+	c := collect(t, b.Bytes())
+	if len(c.tracks) != 1 || len(c.samples[c.tracks[0]]) != 3 {
+		t.Fatalf("got %v, want three frames", c.samples)
+	}
+	for i, s := range c.samples[c.tracks[0]] {
+		if !bytes.HasSuffix(s.Payload, unit(i)) || bytes.Count(s.Payload, []byte("frame")) != 1 {
+			t.Errorf("frame %d is %q", i, s.Payload)
+		}
+	}
+}
 
 // TestCatalogsNameCaptions: a channel is listed in both catalogs from its first caption on, at the cost of one new catalog.
 func TestCatalogsNameCaptions(t *testing.T) {

@@ -6,6 +6,7 @@ import (
 	"errors"
 
 	"github.com/bluenviron/mediacommon/v2/pkg/codecs/h264"
+	"github.com/bluenviron/mediacommon/v2/pkg/codecs/h265"
 )
 
 // tsVideo is the state of a stream of H.264 or H.265.
@@ -30,6 +31,7 @@ type scan struct {
 	hasSlice bool
 	slice    int  // where the first one begins
 	next     int  // where the units after the last slice begin that belong before a picture; 0 = there are none
+	onlySEI  bool // those units are all SEI
 	paired   bool // it has got its second field
 }
 
@@ -63,6 +65,14 @@ func role(unit []byte, hevc bool) int {
 	return roleOther
 }
 
+// isPrefixSEI takes the first byte of a unit.
+func isPrefixSEI(header byte, hevc bool) bool {
+	if hevc {
+		return h265.NALUType(header>>1&0x3F) == h265.NALUType_PREFIX_SEI_NUT
+	}
+	return h264.NALUType(header&0x1F) == h264.NALUTypeSEI
+}
+
 // pictures delivers each picture when the next one begins.
 func (s *tsStream) pictures(all bool) error {
 	const head = 3 + 3 // a start code, and what role needs
@@ -81,6 +91,9 @@ func (s *tsStream) pictures(all bool) error {
 			start--
 		}
 		kind := role(s.data[at+3:], s.codec == tsH265)
+		if kind == roleDelimiter && v.onlySEI { // nothing of a picture precedes its delimiter, and OBS puts captions after the slices
+			v.next = 0
+		}
 		if end := cmp.Or(v.next, start); v.hasSlice && (kind == roleDelimiter || kind == roleFirstSlice) {
 			if !s.secondField(end) {
 				if err := s.picture(end); err != nil {
@@ -102,6 +115,7 @@ func (s *tsStream) pictures(all bool) error {
 		case kind == roleSlice:
 			v.next = 0
 		case kind == rolePrefix && v.hasSlice:
+			v.onlySEI = (v.next == 0 || v.onlySEI) && isPrefixSEI(s.data[at+3], s.codec == tsH265)
 			v.next = cmp.Or(v.next, start)
 		}
 		v.searched += 3
