@@ -5,12 +5,12 @@ import (
 	"encoding/binary"
 	"slices"
 
+	"github.com/bluenviron/mediacommon/v2/pkg/codecs/av1"
 	"github.com/bluenviron/mediacommon/v2/pkg/codecs/h264"
 
 	"github.com/moqmesh/moqmesh/internal/media/cea608"
 	"github.com/moqmesh/moqmesh/internal/media/cmaf"
 	"github.com/moqmesh/moqmesh/internal/media/sei"
-	"github.com/moqmesh/moqmesh/media"
 )
 
 // Captions go around ffmpeg, from each frame of the source to the frame with its time. ffmpeg's decoder misses those that follow
@@ -50,7 +50,8 @@ func registeredData(track *cmaf.Init, frame []byte) (messages [][]byte) {
 // av1RegisteredData reads the metadata OBUs of a temporal unit (AV1, sections 5.3 and 5.8.2).
 func av1RegisteredData(frame []byte) (messages [][]byte) {
 	const metadata, t35, trailingBits = 5, 4, 0x80
-	units, _ := media.AV1.Split(frame) // ffmpeg judges a damaged frame
+	var units av1.Bitstream
+	_ = units.Unmarshal(frame) // it keeps those before a damaged one, and ffmpeg judges the frame
 	for _, obu := range units {
 		if len(obu) > 2 && obu[0]>>3 == metadata && obu[1] == t35 {
 			messages = append(messages, bytes.TrimSuffix(bytes.TrimRight(obu[2:], "\x00"), []byte{trailingBits}))
