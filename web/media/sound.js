@@ -129,6 +129,11 @@ export class Sound {
   close() {
     this.#over.abort();
     this.#starting?.then((decoder) => decoder.close());
+    if (this.#speaker) {
+      this.#speaker.port.onmessage = null; // an open port keeps its listener alive, and through it the whole player
+      this.#speaker.port.close();
+      this.#speaker.disconnect();
+    }
     this.#context.close();
   }
 }
