@@ -16,8 +16,13 @@ import { factsOf } from "./player/facts.js";
 import { MediaState } from "./player/mediastate.js";
 import { Pass } from "./player/pass.js";
 import { NO_STATS, Pipeline } from "./player/pipeline.js";
+import { Presentation } from "./player/presentation.js";
 import { isError, isPlaying } from "./player/state.js";
+import { mediaSession, requestPlaybackAudio } from "./player/system.js";
 import { Timed } from "./player/timed.js";
+import { timeRanges } from "./player/timeranges.js";
+import { TrackLists } from "./player/tracklists.js";
+import { Viewport } from "./player/viewport.js";
 import { WORDS } from "./player/words.js";
 
 /** Milliseconds between two looks at the state. */
@@ -26,10 +31,16 @@ const REFRESH = 250;
 /** Attributes that say what to play: a change starts anew. */
 const SOURCE = ["src", "also", "api", "stream", "certificate", "websocket", "run", "hls"];
 
+/** Seconds from the end of a live recording within which a seek asks for the live broadcast. */
+const LIVE_EDGE = 0.5;
+
 export class MoqPlayer extends PlayerAttributes {
-  static observedAttributes = ["muted", "volume", "poster", "controls", "buffer", "token", ...SOURCE];
+  static observedAttributes = ["muted", "volume", "poster", "controls", "autoplay", "mediasession", "buffer", "token", ...SOURCE];
   #controls = /** @type {Controls | null} */ (null);
   #pipeline = /** @type {Pipeline | null} */ (null); // the newest; closed while the element is not connected
+  #presentation = /** @type {Presentation | null} */ (null);
+  #viewport = /** @type {Viewport | null} */ (null);
+  #lists = new TrackLists({ selectRendition: (index) => this.#selectQuality(index), selectAudio: (name) => { this.audioTrack = name; } });
   #media = new MediaState();
   #pass = new Pass("");
   #descriptor = /** @type {import("./player/pass.js").Descriptor | null} */ (null);
@@ -38,12 +49,12 @@ export class MoqPlayer extends PlayerAttributes {
   #awake = new Awake();
   #over = new AbortController();
   #stale = false; // a restart is due
-  #paused = false;
+  #paused = /** @type {boolean | null} */ (null); // null: autoplay decides
+  #resumeLive = false; // the viewer has sought the live edge during a pause
   #audioTrack = "";
   #words = WORDS;
   #webSocket = /** @type {((url: string) => string) | undefined} */ (undefined);
   #text = "";
-  #box = [0, 0]; // of the element, in CSS pixels
   #start = 0; // a time that was set before there was anything to seek in
 
   constructor() {
@@ -53,6 +64,19 @@ export class MoqPlayer extends PlayerAttributes {
   }
 
   connectedCallback() {
+    if (!this.#open) this.#load();
+  }
+
+  /** Like a video element, the player plays on if it is back in a document by the end of the script that has removed it. */
+  disconnectedCallback() {
+    queueMicrotask(() => {
+      if (this.isConnected) return;
+      this.#presentation?.exitNative();
+      this.#unload();
+    });
+  }
+
+  #load() {
     const controls = this.#controls ??= this.#makeControls();
     const { signal } = this.#over = new AbortController();
     const pipeline = this.#pipeline = new Pipeline(controls, {
@@ -65,30 +89,32 @@ export class MoqPlayer extends PlayerAttributes {
       this.#tell("frame");
       if (pipeline === this.#pipeline) this.#timed.shown(pts);
     };
-    pipeline.paused = this.#paused;
+    if (this.#presentation.native) screen.useVideoElement();
+    pipeline.paused = this.paused;
     screen.rewind.seek(this.#start);
     screen.film.audioTrack = this.#audioTrack;
     screen.film.viewer = () => ({ size: this.#pixels, audible: pipeline.audible && !screen.failures.audio });
     this.#start = 0;
+    this.#resumeLive = false;
     this.#media.reset();
     this.#setVolume();
-    document.addEventListener("visibilitychange", () => {
-      screen.film.hidden = document.hidden;
-      this.#refresh();
-    }, { signal });
+    this.#viewport = new Viewport(this, () => this.#refresh(), signal);
     const timer = setInterval(() => this.#refresh(), REFRESH);
     signal.addEventListener("abort", () => clearInterval(timer));
     if (this.#chosen) {
-      if (navigator.audioSession?.type === "auto") navigator.audioSession.type = "playback"; // or an iPhone's silent switch mutes Web Audio
+      requestPlaybackAudio();
       pipeline.start();
       this.#tell("loadstart");
     }
     this.#refresh();
   }
 
-  disconnectedCallback() {
+  #unload() {
+    if (!this.#open) return;
     this.#over.abort();
-    this.#pipeline?.close();
+    this.#pipeline.close();
+    this.#lists.update(this.#pipeline.offer);
+    mediaSession()?.release(this);
     this.#awake.wanted = false;
   }
 
@@ -100,8 +126,10 @@ export class MoqPlayer extends PlayerAttributes {
       this.#setVolume();
       this.#tell("volumechange");
     }
-    if (SOURCE.includes(name)) this.#restart();
-    else this.#refresh();
+    if (name === "autoplay" && this.#open) this.#open.paused = this.paused;
+    if (!SOURCE.includes(name)) return this.#refresh();
+    if (!this.autoplay) this.#paused = null;
+    this.#restart();
   }
 
   /** Goes on with another credential. The screen stays, and with it the position. @param {Pass} pass */
@@ -122,9 +150,9 @@ export class MoqPlayer extends PlayerAttributes {
     queueMicrotask(() => {
       this.#stale = false;
       if (!this.isConnected) return;
-      this.disconnectedCallback();
+      this.#unload();
       this.#tell("emptied");
-      if (this.isConnected) this.connectedCallback();
+      if (this.isConnected && !this.#open) this.#load();
     });
   }
 
@@ -152,11 +180,13 @@ export class MoqPlayer extends PlayerAttributes {
    * It does not wait for media: the event playing tells of that. */
   async play() {
     if (this.ended && this.seekable.length > 0) this.currentTime = this.seekable.start(0);
-    this.#setPaused(false);
+    if (this.#resumeLive && this.#deck?.behindLive) this.seekToLive();
+    else this.#setPaused(false);
   }
 
   /** Leaves the recording, and plays the live broadcast. */
   seekToLive() {
+    this.#resumeLive = false;
     this.#sought(this.#deck?.seekToLive());
     this.#setPaused(false);
   }
@@ -168,16 +198,22 @@ export class MoqPlayer extends PlayerAttributes {
 
   /** Call it in answer to a click. @returns {Promise<PictureInPictureWindow>} */
   async requestPictureInPicture() {
-    const screen = this.#pipeline?.screen;
-    if (!screen?.floats) throw new DOMException("This broadcast cannot be shown picture in picture here", "NotSupportedError");
-    return screen.float();
+    if (!this.#presentation) throw new DOMException("The player is not in a document", "NotSupportedError");
+    return this.#presentation.float();
   }
+
+  /** Full screen on an iPhone, under the names that Safari's video element has. Elsewhere call requestFullscreen. */
+  webkitEnterFullscreen() { this.#presentation?.enterVideoFullScreen().catch(console.warn); }
+  webkitExitFullscreen() { this.#presentation?.exitVideoFullScreen(); }
+  get webkitSupportsFullscreen() { return this.#presentation?.canVideoFullScreen ?? false; }
+  get webkitDisplayingFullscreen() { return this.#presentation?.videoFullScreen ?? false; }
+  get webkitPresentationMode() { return this.#presentation?.floating ? "picture-in-picture" : this.webkitDisplayingFullscreen ? "fullscreen" : "inline"; }
 
   /** What the player is doing, or why it does not play. */
   get state() { return this.#media.state; }
   /** Why it cannot play until something is changed; null = nothing is wrong. */
-  get error() { return isError(this.#media.state) ? { state: this.#media.state, message: this.#text } : null; }
-  get paused() { return this.#paused; }
+  get error() { return isError(this.#media.state) ? { state: this.#media.state, message: this.#text, code: this.#media.errorCode } : null; }
+  get paused() { return this.#paused ?? !this.autoplay; }
   get ended() { return this.#media.state === "ended"; }
   /** Infinity, unless it plays a recording that has ended. */
   get duration() { return this.#media.duration; }
@@ -186,24 +222,29 @@ export class MoqPlayer extends PlayerAttributes {
   set currentTime(seconds) {
     if (!Number.isFinite(Number(seconds))) return;
     if (!this.#deck || this.#stale) this.#start = Number(seconds);
-    else this.#sought(this.#deck.seek(Number(seconds)));
+    else this.#seek(Number(seconds));
   }
   /** What is recorded: one range, or none. @returns {TimeRanges} */
-  get seekable() {
-    const range = this.#deck?.seekable, at = (/** @type {number} */ side) => (/** @type {number} */ index) => {
-      if (!range || index !== 0) throw new DOMException(`There is no range ${index}`, "IndexSizeError");
-      return range[side];
-    };
-    return { length: range ? 1 : 0, start: at(0), end: at(1) };
-  }
+  get seekable() { return timeRanges(this.#deck?.seekable); }
+  /** What has arrived and is still to be played: one range, or none. @returns {TimeRanges} */
+  get buffered() { return timeRanges(this.#open && this.#media.buffered); }
   get seeking() { return this.#media.seeking; }
   /** The ids of the recordings that the relay announces, the oldest first. @returns {string[]} */
   get runs() { return this.#pipeline?.screen.rewind.runs ?? []; }
   /** As a media element's: 0 = nothing, 2 = a still picture, 4 = playing. */
-  get readyState() { return isPlaying(this.#media.state) ? 4 : this.#media.played ? 2 : 0; }
-  get streamType() { return Number.isFinite(this.#media.duration) ? "on-demand" : "live"; }
+  get readyState() { return this.#media.readyState; }
+  get streamType() { return this.#media.streamType; }
+  /** While it is live: Infinity if it can be rewound, else 0. Otherwise NaN. */
+  get targetLiveWindow() { return this.#media.targetLiveWindow; }
+  /** While it is live: the currentTime from which playback counts as live. Otherwise NaN. */
+  get liveEdgeStart() { return this.#media.liveEdgeStart; }
   get videoWidth() { return this.#pipeline?.output.size[0] ?? 0; }
   get videoHeight() { return this.#pipeline?.output.size[1] ?? 0; }
+
+  /** The renditions of the video, the best first. Set selectedIndex to choose one, or to -1 for adaptive bitrate. */
+  get videoRenditions() { return this.#lists.videoRenditions; }
+  /** The audio tracks. Set one's enabled to choose it. */
+  get audioTracks() { return this.#lists.audioTracks; }
 
   /** The names of the audio tracks to choose from. @returns {string[]} */
   get audioTrackNames() { return this.#pipeline?.screen.audioTracks.list.map((r) => r.name) ?? []; }
@@ -212,6 +253,7 @@ export class MoqPlayer extends PlayerAttributes {
   set audioTrack(name) {
     this.#audioTrack = name;
     if (this.#open) this.#open.screen.film.audioTrack = name;
+    this.#refresh();
   }
 
   /** The captions, as a media element lists them. Set a track's mode to "showing" to switch it on. @returns {TextTrackList} */
@@ -261,9 +303,15 @@ export class MoqPlayer extends PlayerAttributes {
     return this.#open?.deck;
   }
 
-  /** The size of the player in device pixels; zeros if the video is shown elsewhere. */
+  /** The size that the video has to fill, in device pixels; zeros = any. An engine that cannot stop hidden video gets the smallest. */
   get #pixels() {
-    return this.shadowRoot.pictureInPictureElement ? [0, 0] : this.#box.map((length) => length * devicePixelRatio);
+    if (this.#presentation.native) return [0, 0];
+    return this.#pipeline.hidden ? [1, 1] : this.#viewport.pixels;
+  }
+
+  /** Whether anybody can see the video. A player that is off screen still loads a frame: pages wait for one before they show it. */
+  get #visible() {
+    return this.#presentation.native || !document.hidden && (this.#viewport.onScreen || this.#pipeline.screen.frames === 0);
   }
 
   #makeControls() {
@@ -273,18 +321,14 @@ export class MoqPlayer extends PlayerAttributes {
       prepareSeek: () => this.#deck?.prepare(),
       seekToLive: () => this.seekToLive(),
       toggleSound: () => (this.#pipeline.audible ? this.muted = true : this.#hear(this.volume || 1)),
-      toggleFullScreen: () => (this.matches(":fullscreen") ? document.exitFullscreen() : this.requestFullscreen?.())?.catch(console.warn),
-      toggleFloating: () => (this.shadowRoot.pictureInPictureElement ? document.exitPictureInPicture() : this.requestPictureInPicture()).catch(console.warn),
+      toggleFullScreen: () => this.#presentation.toggleFullScreen().catch(console.warn),
+      toggleFloating: () => this.#presentation.toggleFloating().catch(console.warn),
       setVolume: (volume) => this.#hear(volume),
-      chooseQuality: (index) => this.#pipeline.chooseQuality(index),
+      chooseQuality: (index) => this.#selectQuality(index),
       chooseCaptions: (index) => { this.#captions.showing = index; },
       chooseAudio: (index) => { this.audioTrack = this.audioTrackNames[index]; },
     });
-    for (const type of ["play", "pause"]) { // the buttons of the floating window
-      controls.video.addEventListener(type, () => { if (this.shadowRoot.pictureInPictureElement) this.#setPaused(controls.video.paused); });
-    }
-    for (const type of ["enterpictureinpicture", "leavepictureinpicture"]) controls.video.addEventListener(type, () => this.#tell(type));
-    new ResizeObserver(([{ contentRect }]) => { this.#box = [contentRect.width, contentRect.height]; }).observe(this);
+    this.#presentation = new Presentation(this, controls.video, { pipeline: () => this.#open, setPaused: (paused) => this.#setPaused(paused) });
     this.#captions.mount(controls.video);
     this.textTracks.addEventListener("change", () => this.#refresh());
     return controls;
@@ -293,7 +337,7 @@ export class MoqPlayer extends PlayerAttributes {
   #showCaptions() {
     const { hls, screen, rendition } = this.#pipeline;
     if (hls) this.#captions.showNative(this.#controls.video);
-    else this.#captions.showEmbedded(screen.captions, this.currentTime, !this.ended && (this.#paused || rendition !== undefined), screen.size);
+    else this.#captions.showEmbedded(screen.captions, this.currentTime, !this.ended && (this.paused || rendition !== undefined), screen.size);
   }
 
   /** Unmutes at a volume. @param {number} volume */
@@ -310,10 +354,26 @@ export class MoqPlayer extends PlayerAttributes {
   /** @param {boolean} paused */
   #setPaused(paused) {
     if (this.#open) this.#open.paused = paused;
-    if (paused === this.#paused) return;
+    const changed = paused !== this.paused;
     this.#paused = paused;
+    if (!changed) return;
     this.#tell(paused ? "pause" : "play");
     this.#refresh();
+  }
+
+  /** @param {number} index of a rendition; -1 = automatic; the one after the last = audio alone */
+  #selectQuality(index) {
+    this.#open?.chooseQuality(index);
+    this.#refresh();
+  }
+
+  /** Controls such as media-chrome's go live from a pause by seeking to the end and then playing. @param {number} seconds */
+  #seek(seconds) {
+    const deck = this.#deck, { seekable, complete } = deck;
+    const toLive = this.paused && !complete && seekable !== null && seconds >= seekable[1] - LIVE_EDGE;
+    const begun = deck.seek(seconds);
+    this.#resumeLive = toLive && deck.behindLive;
+    this.#sought(begun);
   }
 
   /** @param {boolean | undefined} begun whether a seek has begun */
@@ -334,20 +394,30 @@ export class MoqPlayer extends PlayerAttributes {
     const pipeline = this.#open, now = performance.now();
     if (!pipeline) return;
     pipeline.screen.film.buffer = this.buffer * 1000;
+    pipeline.hidden = !this.#visible;
     const state = pipeline.update(now, { chosen: this.#chosen, played: this.#media.played });
-    const { seekable, complete, behindLive, seeking } = pipeline.deck, tracks = pipeline.tracks(this.#words);
-    const events = this.#media.update(now, { state, size: pipeline.output.size, seekable, complete, seeking });
+    const { seekable, complete, behindLive, seeking, ahead, currentTime: position } = pipeline.deck;
+    const events = this.#media.update(now, { state, size: pipeline.output.size, seekable, position, ahead, behindLive, complete, seeking });
+    if (this.#media.played && !this.#stale) this.#paused ??= false; // autoplay has had its effect
     this.#text = pipeline.describe(this.#words);
-    this.#awake.wanted = isPlaying(state) && pipeline.hasVideo && !document.hidden;
+    this.#awake.wanted = isPlaying(state) && pipeline.hasVideo && !document.hidden && this.#visible;
+    this.#lists.update(pipeline.offer);
+    mediaSession()?.update(this, { state, audible: this.mediasession && pipeline.audible && pipeline.hasAudio, webAudio: pipeline.usesWebAudio });
     this.#showCaptions();
-    this.#controls.show({
-      ...tracks, state, text: this.#text, words: this.#words, controls: this.controls, poster: pipeline.blank ? this.poster : "",
-      position: seekable && { start: seekable[0], end: seekable[1], time: this.currentTime, complete, rewound: complete || behindLive || state !== "live" },
-      behindLive, audible: pipeline.audible, volume: this.volume, captions: this.#captions.labels, caption: this.#captions.showing,
-      fullScreen: document.fullscreenEnabled && this.matches(":fullscreen"), facts: factsOf(this.stats, pipeline.rendition),
-    });
+    this.#showControls(pipeline);
     const detail = { state, message: this.#text };
     for (const type of events) this.dispatchEvent(type === "state" ? new CustomEvent(type, { detail }) : new Event(type));
+  }
+
+  /** @param {Pipeline} pipeline */
+  #showControls(pipeline) {
+    const { state } = this, { seekable, complete, behindLive } = pipeline.deck, { canFloat, canFullScreen, fullScreen } = this.#presentation;
+    this.#controls.show({
+      ...pipeline.tracks(this.#words), state, text: this.#text, words: this.#words, controls: this.controls, poster: pipeline.blank ? this.poster : "",
+      position: seekable && { start: seekable[0], end: seekable[1], time: this.currentTime, complete, rewound: complete || behindLive || state !== "live" },
+      behindLive, audible: pipeline.audible, volume: this.volume, captions: this.#captions.labels, caption: this.#captions.showing,
+      floats: canFloat, canFullScreen, fullScreen, facts: factsOf(this.stats, pipeline.rendition),
+    });
   }
 }
 

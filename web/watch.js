@@ -131,7 +131,7 @@ function watch(config) {
   $("kill").addEventListener("click", () => strike(`kill/${id}`));
   $("film").append(player);
   if (config.mesh) showMesh(player);
-  setInterval(() => (document.hidden ? pauses.skip() : pauses.take(performance.now(), player.stats.frames)), PAUSE_SAMPLE);
+  setInterval(() => (document.hidden || player.stats.hidden ? pauses.skip() : pauses.take(performance.now(), player.stats.frames)), PAUSE_SAMPLE);
   let transport = "";
   setInterval(() => {
     const { stats } = player;
@@ -160,7 +160,7 @@ function showCamera(config) {
   $("publisher").append(publisher);
   $("camera").append(player);
   $("cameras").hidden = false;
-  setInterval(() => { $("camera").hidden = !player.stats.playing; }, REFRESH);
+  setInterval(() => { $("camera").hidden = player.state !== "live" && player.state !== "replay"; }, REFRESH);
 }
 
 /** Links to what else there is to see, and from plain HTTP to the page over HTTPS. */

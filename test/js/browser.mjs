@@ -104,6 +104,9 @@ const operations = {
 		const taken = processInfo.map(({ id }) => readFile(`/proc/${id}/smaps_rollup`, "utf8").catch(() => "")); // it has ended
 		return (await Promise.all(taken)).reduce((sum, text) => sum + Number(/^Pss: *(\d+)/m.exec(text)?.[1] ?? 0) * 1024, 0);
 	},
+	async collectGarbage({ page }) {
+		await pages.get(page).requestGC();
+	},
 	async screenshot({ page, path }) {
 		await pages.get(page).screenshot({ path, fullPage: true });
 	},

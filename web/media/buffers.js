@@ -64,6 +64,8 @@ export class Buffers {
   #sought = false; // it has yet to go to the position of that clock
   /** An element plays only where all its SourceBuffers have data, so a hidden page needs pictures too. */
   needsVideo = true;
+  /** Whether it has paused the element itself, because the clock stands or media is missing. */
+  waiting = false;
 
   /** @param {{ video: HTMLVideoElement, shown: (pts: number) => void, failed: (err: Error) => void,
    *   captions?: import("../captions/embedded.js").EmbeddedCaptions }} screen */
@@ -225,6 +227,7 @@ export class Buffers {
   follow(clock) {
     this.#clock = clock;
     this.#sought = true;
+    this.waiting = true;
     this.#video.pause();
     this.restart();
   }
@@ -266,7 +269,8 @@ export class Buffers {
   steer() {
     const video = this.#video;
     if (video.buffered.length === 0 || this.#paused || this.#holdsStaleMedia) return;
-    if (!(this.#clock ? this.#followClock(this.#clock) : this.#followLive())) return video.pause();
+    this.waiting = !(this.#clock ? this.#followClock(this.#clock) : this.#followLive());
+    if (this.waiting) return video.pause();
     if (video.paused) video.play().catch(({ name }) => { if (name === "NotAllowedError") video.muted = true; }); // browsers want a click before sound
     if (!video.requestVideoFrameCallback) this.#shown(video.currentTime * 1000);
     for (const { buffer } of this.#tracks.values()) {

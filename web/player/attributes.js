@@ -5,6 +5,9 @@ import { BaseElement, reflect } from "../element.js";
 /** The most that the attribute buffer can ask for, in seconds. */
 const MAX_BUFFER = 5;
 
+/** The value of an attribute that is on by default. @param {boolean | "none"} value */
+const offOrDefault = (value) => (value === false || value === "none" ? "none" : null);
+
 export class PlayerAttributes extends BaseElement {
   get src() { return this.getAttribute("src") ?? ""; }
   set src(value) { reflect(this, "src", value); }
@@ -43,5 +46,15 @@ export class PlayerAttributes extends BaseElement {
   /** Whether the player shows its own controls. @returns {boolean} */
   get controls() { return this.getAttribute("controls") !== "none"; }
   /** @param {boolean | "none"} value */
-  set controls(value) { reflect(this, "controls", value === false || value === "none" ? "none" : null); }
+  set controls(value) { reflect(this, "controls", offOrDefault(value)); }
+
+  /** Whether a source plays as soon as it is loaded. Unlike a video element's, it is on by default. @returns {boolean} */
+  get autoplay() { return this.getAttribute("autoplay") !== "none"; }
+  /** @param {boolean | "none"} value */
+  set autoplay(value) { reflect(this, "autoplay", offOrDefault(value)); }
+
+  /** Whether the player uses the page's media session while it is audible. @returns {boolean} */
+  get mediasession() { return this.getAttribute("mediasession") !== "none"; }
+  /** @param {boolean | "none"} value */
+  set mediasession(value) { reflect(this, "mediasession", offOrDefault(value)); }
 }

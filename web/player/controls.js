@@ -49,7 +49,9 @@ const STEP = 0.1;
  * @property {number} caption -1 = off
  * @property {boolean} slow the line does not carry the video
  * @property {boolean} audioOnly the video is left out
+ * @property {boolean} resumedLive a pause has just ended at the live edge, although there is a recording
  * @property {boolean} floats picture-in-picture is possible
+ * @property {boolean} canFullScreen
  * @property {boolean} fullScreen it fills the screen now
  * @property {string} facts */
 
@@ -161,7 +163,7 @@ export class Controls {
     this.#details.setAttribute("aria-pressed", String(!this.#facts.hidden));
     this.#float.hidden = !view.floats;
     label(this.#float, "float", words.pictureInPicture);
-    this.#full.hidden = !document.fullscreenEnabled; // an iPhone, or a frame that may not
+    this.#full.hidden = !view.canFullScreen;
     label(this.#full, view.fullScreen ? "shrink" : "enlarge", words.fullScreen);
   }
 
@@ -204,8 +206,9 @@ export class Controls {
 }
 
 /** Why the viewer does not get all of the broadcast; "" = nothing is missing. @param {View} view */
-function noteOf({ words, silent, slow, audioOnly }) {
+function noteOf({ words, silent, slow, audioOnly, resumedLive }) {
   if (silent) return fill(words.silent, { reason: silent });
+  if (resumedLive) return words.resumedLive;
   if (slow) return audioOnly ? words.slowAudioOnly : words.slow;
   return audioOnly ? words.audioOnly : "";
 }

@@ -84,6 +84,15 @@ export class NativeHLS {
     return Number.isFinite(end) && (this.complete || end - start >= WINDOW) ? [start, end] : null;
   }
 
+  /** Seconds of media that have arrived beyond the position. */
+  get ahead() {
+    const { buffered, currentTime } = this.#video;
+    for (let i = 0; i < buffered.length; i++) {
+      if (buffered.start(i) <= currentTime && currentTime <= buffered.end(i)) return buffered.end(i) - currentTime;
+    }
+    return 0;
+  }
+
   /** @param {number} volume */
   set volume(volume) {
     this.#video.volume = volume;

@@ -2,12 +2,21 @@
 
 import { isError, isPlaying } from "./state.js";
 
+/** Seconds behind its position within which a player that plays live still counts as live: pages read the two at different times. */
+const LIVE_MARGIN = 1;
+
+/** Codes of MediaError. A video element gives the second for every failure before its first media, a refusal included. */
+const MEDIA_ERR_NETWORK = 2, MEDIA_ERR_SRC_NOT_SUPPORTED = 4;
+
 /** @typedef {import("./state.js").State} State */
 
 /** @typedef {object} Snapshot
  * @property {State} state
  * @property {number[]} size of the video
  * @property {[number, number] | null} seekable
+ * @property {number | null} position in the recording, in seconds; null = there is none
+ * @property {number} ahead seconds of media that have arrived beyond the position
+ * @property {boolean} behindLive a recording plays while the broadcast is live
  * @property {boolean} complete the recording has an end
  * @property {boolean} seeking the media at the position is still on its way */
 
@@ -18,6 +27,12 @@ export class MediaState {
   duration = NaN;
   /** Set when a seek begins; update clears it. */
   seeking = false;
+  buffered = /** @type {[number, number] | null} */ (null);
+  /** How far a live broadcast can be rewound: 0 or Infinity. NaN = it is not live, or not known yet. */
+  targetLiveWindow = NaN;
+  /** The time from which playback counts as live; NaN = it is not live, or not known yet. */
+  liveEdgeStart = NaN;
+  #loaded = ""; // the ranges that the last event progress told of
   #began = /** @type {number | null} */ (null); // when media first came
   #size = "0,0";
 
@@ -26,16 +41,33 @@ export class MediaState {
     return this.#began !== null;
   }
 
+  get streamType() {
+    return Number.isFinite(this.duration) ? "on-demand" : "live";
+  }
+
+  /** As a media element's: 0 = nothing, 2 = a still picture, 4 = playing. */
+  get readyState() {
+    return isPlaying(this.state) ? 4 : this.played ? 2 : 0;
+  }
+
+  /** The code of a MediaError that comes closest to the state. */
+  get errorCode() {
+    return this.played && this.state !== "unsupported" ? MEDIA_ERR_NETWORK : MEDIA_ERR_SRC_NOT_SUPPORTED;
+  }
+
   /** Another source begins to load. */
   reset() {
     this.#began = null;
     this.time = 0;
-    this.duration = NaN;
+    this.duration = this.targetLiveWindow = this.liveEdgeStart = NaN;
+    this.buffered = null;
+    this.#loaded = "";
     this.seeking = false;
   }
 
   /** Returns the types of the events that are due, in order. @param {number} now in milliseconds @param {Snapshot} snapshot */
-  update(now, { state, size, seekable, complete, seeking }) {
+  update(now, snapshot) {
+    const { state, size, seekable, complete, seeking } = snapshot, { streamType } = this;
     const playing = isPlaying(state), first = playing && !this.played, events = [];
     if (playing) {
       this.#began ??= now;
@@ -47,11 +79,27 @@ export class MediaState {
     if (String(size) !== this.#size) events.push("resize");
     if (this.seeking && !seeking) events.push("timeupdate", "seeked");
     this.duration = duration;
+    if (this.streamType !== streamType) events.push("streamtypechange");
+    events.push(...this.#updateRanges(snapshot));
     this.#size = String(size);
     this.seeking &&= seeking;
     if (state !== this.state) events.push("state", ...this.#entering(state));
     this.state = state;
     if (playing) events.push("timeupdate");
+    return events;
+  }
+
+  /** Returns the events that are due. @param {Snapshot} snapshot */
+  #updateRanges({ seekable, position, ahead, behindLive }) {
+    const time = position ?? this.time, live = this.duration === Infinity, events = [];
+    const liveWindow = !live ? NaN : seekable ? Infinity : 0;
+    if (!Object.is(liveWindow, this.targetLiveWindow)) events.push("targetlivewindowchange");
+    this.targetLiveWindow = liveWindow;
+    this.liveEdgeStart = !live ? NaN : behindLive && seekable ? seekable[1] : Math.max(time - LIVE_MARGIN, 0);
+    this.buffered = ahead > 0 ? [time, time + ahead] : null;
+    const loaded = [seekable ?? [], this.buffered ?? []].flat().join();
+    if (loaded !== this.#loaded) events.push("progress");
+    this.#loaded = loaded;
     return events;
   }
 

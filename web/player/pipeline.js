@@ -7,14 +7,14 @@ import { decodes, Screen } from "./screen.js";
 import { Seat } from "./seat.js";
 import { videoLabels } from "./settings.js";
 import { isPlaying, stateOf } from "./state.js";
+import { NO_CHOICES } from "./tracklists.js";
 import { fill } from "./words.js";
 
 /** Milliseconds until everything is tried again when HLS has failed, too. */
 const AGAIN = 5000;
 
-/** The statistics before anything has played.
- * @type {{ latency: number | null, behind: number, frames: number, relay: string, transport: string, bitrate: number, playing: boolean, sound: boolean, quality: number }} */
-export const NO_STATS = { latency: null, behind: 0, frames: 0, relay: "", transport: "", bitrate: 0, playing: false, sound: false, quality: 0 };
+/** The statistics before anything has played. */
+export const NO_STATS = { latency: null, behind: 0, frames: 0, relay: "", transport: "", bitrate: 0, playing: false, sound: false, quality: 0, hidden: false };
 
 /** @typedef {import("./pass.js").Pass} Pass */
 /** @typedef {import("./words.js").Words} Words */
@@ -40,6 +40,7 @@ export class Pipeline {
   #failing = /** @type {number | null} */ (null); // since when nothing answers
   #state = /** @type {import("./state.js").State} */ ("unset");
   #paused = false;
+  #hidden = document.hidden;
   #volume = 1;
   #surfaces;
   #options;
@@ -96,6 +97,42 @@ export class Pipeline {
     return this.hls ? this.hls.size[0] > 0 : this.screen.qualities.list.length > 0;
   }
 
+  /** A browser that plays HLS does not say. */
+  get hasAudio() {
+    return this.hls !== null || this.screen.audioTracks.now >= 0 && !this.screen.failures.audio;
+  }
+
+  /** Whether the video element plays the video, or could. */
+  get fitsVideoElement() {
+    return this.hls ? this.hasVideo : this.screen.fitsVideoElement;
+  }
+
+  /** Whether the player has paused the video element to wait for media. */
+  get waiting() {
+    return !this.hls && this.screen.waiting;
+  }
+
+  get usesWebAudio() {
+    return !this.hls && this.screen.usesWebCodecs;
+  }
+
+  /** What a page can choose from, and the video rendition that it has chosen. A browser that plays HLS chooses by itself. */
+  get offer() {
+    if (this.hls || this.closed) return { video: NO_CHOICES, audio: NO_CHOICES, selected: -1 };
+    const { film, qualities, audioTracks } = this.screen;
+    return { video: qualities, audio: audioTracks, selected: Math.min(film.quality.fixed, qualities.list.length - 1) };
+  }
+
+  /** Whether nobody can see the player. Video then stops, if the engine can play without it. */
+  get hidden() {
+    return this.#hidden;
+  }
+
+  set hidden(hidden) {
+    if (hidden === this.#hidden || this.hls) return;
+    this.screen.film.hidden = this.#hidden = hidden;
+  }
+
   /** Whether there is no frame to show: before the first, and after the end. */
   get blank() {
     const { hls, screen } = this;
@@ -119,14 +156,13 @@ export class Pipeline {
     this.deck.paused = paused;
   }
 
-  /** @returns {typeof NO_STATS} */
   get stats() {
     const { hls, screen, seat, audible: sound } = this, transport = seat.session?.transport;
     if (hls) return { ...NO_STATS, frames: hls.frames, transport: "HLS", playing: isPlaying(this.#state), sound, quality: hls.size[1] };
     return {
       latency: screen.latency, behind: screen.behind, frames: screen.frames, relay: seat.relay,
       transport: !transport ? "" : transport instanceof Connection ? "WebSocket" : "WebTransport", bitrate: screen.bitrate,
-      playing: screen.flows, sound, quality: this.rendition?.height ?? 0,
+      playing: screen.flows, sound, quality: this.rendition?.height ?? 0, hidden: this.#hidden,
     };
   }
 
@@ -151,18 +187,16 @@ export class Pipeline {
     return fill(text, { name, position, reason: state === "unsupported" ? this.screen.failures.video : reason });
   }
 
-  /** What the controls show of tracks and their faults. A browser that plays HLS chooses by itself. @param {Words} words */
+  /** What the controls show of tracks and their faults. @param {Words} words */
   tracks(words) {
-    const { screen } = this, mayHear = this.#volume > 0;
-    if (this.hls) return { blocked: mayHear && !this.hls.audible, silent: "", qualities: [], quality: -1, audioTracks: [], audioTrack: -1, floats: false, slow: false, audioOnly: false };
-    const { film, qualities, audioTracks, failures: { audio } } = screen, steps = qualities.list.length, live = this.#state === "live";
-    const optional = steps > 0 && audioTracks.now >= 0 && !screen.rewind.playback; // the video is
+    const { film, rewind, failures } = this.screen, { video, audio, selected } = this.offer, steps = video.list.length;
+    const optional = steps > 0 && audio.now >= 0; // the video is
+    const receiving = !this.hls && (isPlaying(this.#state) || this.#state === "buffering" && rewind.playback !== null);
     return {
-      blocked: mayHear && !screen.audible && audioTracks.now >= 0 && !audio, silent: audio, floats: screen.floats,
-      qualities: videoLabels(qualities.list).concat(optional ? words.audioOnly : []),
-      quality: optional && film.audioOnly ? steps : Math.min(film.quality.fixed, steps - 1),
-      slow: live && film.slow, audioOnly: live && optional && qualities.now < 0 && (film.slow || film.audioOnly),
-      audioTracks: audioLabels(audioTracks.list), audioTrack: audioTracks.now,
+      blocked: this.#volume > 0 && !this.output.audible && this.hasAudio, silent: this.hls ? "" : failures.audio,
+      qualities: videoLabels(video.list).concat(optional ? words.audioOnly : []), quality: optional && film.audioOnly ? steps : selected,
+      slow: receiving && film.slow, audioOnly: receiving && optional && video.now < 0 && (film.slow || film.audioOnly),
+      resumedLive: !this.hls && rewind.resumedLive, audioTracks: audioLabels(audio.list), audioTrack: audio.now,
     };
   }
 
@@ -205,12 +239,19 @@ export class Pipeline {
     this.#closePrevious();
   }
 
+  /** Whether a live broadcast brings nothing only because it has no audio, and nobody sees its video. */
+  get #resting() {
+    const { film, qualities, audioTracks, rewind } = this.screen;
+    const live = this.seat.session !== null && film.announced !== null && !rewind.playback;
+    return this.#hidden && live && qualities.list.length > 0 && qualities.now < 0 && audioTracks.list.length === 0;
+  }
+
   /** The state of Media over QUIC. @param {number} now @param {{ chosen: boolean, played: boolean }} facts */
   #stateOf(now, facts) {
     const { screen, seat } = this, { film } = screen;
     if (screen.flows) seat.denial = seat.obstacle = null;
     return stateOf(now, {
-      ...facts, paused: this.#paused, unsupported: screen.failures.video !== "", flows: screen.flows,
+      ...facts, paused: this.#paused, unsupported: screen.failures.video !== "", flows: screen.flows || facts.played && this.#resting,
       ended: film.ended, tracks: film.qualities.list.length + film.audioTracks.list.length > 0, linked: seat.session?.since ?? null,
       announced: film.announced, recording: screen.rewind.state, obstacle: seat.obstacle, denial: seat.denial,
     });

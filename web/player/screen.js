@@ -8,10 +8,6 @@ import { Film } from "../media/film.js";
 import { Meter } from "../meter.js";
 import { Rewind } from "./rewind.js";
 
-/** Milliseconds that the video element has to show a picture before picture-in-picture is given up. Browsers allow it for
- * about five seconds after a click. */
-const FLOAT = 4000;
-
 /** Milliseconds between two looks at a recording. */
 const TICK = 50;
 
@@ -74,7 +70,6 @@ export class Screen {
     });
     const timer = setInterval(() => this.rewind.tick(), TICK);
     this.#over.signal.addEventListener("abort", () => clearInterval(timer));
-    video.addEventListener("leavepictureinpicture", () => this.#use(this.#decodable), { signal: this.#over.signal });
   }
 
   /** The qualities of what plays, the best first, and the index of the one that is on. */
@@ -138,29 +133,28 @@ export class Screen {
     this.#engine.volume = this.#volume = volume;
   }
 
-  /** Whether picture-in-picture is possible. It takes the video element, which plays only CMAF. */
-  get floats() {
+  /** Whether the video element could play the video, which takes CMAF. */
+  get fitsVideoElement() {
     const { list, now } = this.qualities;
-    return Boolean(document.pictureInPictureEnabled) && buffers.works && list[now]?.container === "cmaf" && !this.failures.video;
+    return buffers.works && (list[now] ?? list[0])?.container === "cmaf" && !this.failures.video;
   }
 
-  /** Enters picture-in-picture. */
-  async float() {
-    const video = this.#video;
-    try {
-      this.#use(false);
-      if (video.readyState === video.HAVE_NOTHING) {
-        const signal = AbortSignal.timeout(FLOAT);
-        await new Promise((done) => {
-          video.addEventListener("loadeddata", done, { once: true, signal });
-          signal.addEventListener("abort", done);
-        });
-      }
-      return await video.requestPictureInPicture();
-    } catch (err) {
-      this.#use(this.#decodable);
-      throw err;
-    }
+  /** Whether it plays on the canvas and through Web Audio. */
+  get usesWebCodecs() {
+    return this.#engine instanceof codecs.Codecs;
+  }
+
+  /** Whether the engine has paused the video element to wait for media. */
+  get waiting() {
+    return this.#engine instanceof buffers.Buffers && this.#engine.waiting;
+  }
+
+  useVideoElement() {
+    this.#use(false);
+  }
+
+  useBestEngine() {
+    this.#use(this.#decodable);
   }
 
   close() {

@@ -40,6 +40,7 @@ export const WORDS = {
   silent: "This browser cannot play the audio ({reason})",
   slow: "Your connection is too slow for this video",
   slowAudioOnly: "Audio only: your connection is too slow for video",
+  resumedLive: "Resumed live: the recording is not available in this quality",
   settings: "Settings",
   volume: "Volume",
   audioTrack: "Audio track",

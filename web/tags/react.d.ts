@@ -14,6 +14,8 @@ declare module "react" {
         buffer?: number;
         volume?: number;
         controls?: "none";
+        autoplay?: "none";
+        mediasession?: "none";
         words?: Partial<MoqPlayer["words"]>;
       };
       "moq-publisher": Props<MoqPublisher> & Strings<"api" | "share" | "camera" | "microphone"> & {

@@ -128,6 +128,12 @@ func (p Page) Hide(t *testing.T, on bool) {
 	p.must(t, request{Op: map[bool]string{true: "hide", false: "show"}[on]}, nil)
 }
 
+// CollectGarbage runs Chromium's garbage collector on the page.
+func (p Page) CollectGarbage(t *testing.T) {
+	t.Helper()
+	p.must(t, request{Op: "collectGarbage"}, nil)
+}
+
 // AriaSnapshot returns what a screen reader is given of the page.
 func (p Page) AriaSnapshot(t *testing.T) (text string) {
 	t.Helper()
