@@ -19,6 +19,7 @@ import { NO_STATS, Pipeline } from "./player/pipeline.js";
 import { Presentation } from "./player/presentation.js";
 import { isError, isPlaying } from "./player/state.js";
 import { mediaSession, requestPlaybackAudio } from "./player/system.js";
+import { Thumbnail } from "./player/thumbnail.js";
 import { Timed } from "./player/timed.js";
 import { timeRanges } from "./player/timeranges.js";
 import { TrackLists } from "./player/tracklists.js";
@@ -46,6 +47,7 @@ export class MoqPlayer extends PlayerAttributes {
   #descriptor = /** @type {import("./player/pass.js").Descriptor | null} */ (null);
   #captions = new Captions();
   #timed = new Timed(clock);
+  #thumbnail = new Thumbnail(() => this.#refresh());
   #awake = new Awake();
   #over = new AbortController();
   #stale = false; // a restart is due
@@ -114,6 +116,7 @@ export class MoqPlayer extends PlayerAttributes {
     this.#over.abort();
     this.#pipeline.close();
     this.#lists.update(this.#pipeline.offer);
+    this.#thumbnail.show("");
     mediaSession()?.release(this);
     this.#awake.wanted = false;
   }
@@ -412,8 +415,10 @@ export class MoqPlayer extends PlayerAttributes {
   /** @param {Pipeline} pipeline */
   #showControls(pipeline) {
     const { state } = this, { seekable, complete, behindLive } = pipeline.deck, { canFloat, canFullScreen, fullScreen } = this.#presentation;
+    const thumbnail = this.#thumbnail.show(this.poster || this.run ? "" : pipeline.thumbnail);
     this.#controls.show({
-      ...pipeline.tracks(this.#words), state, text: this.#text, words: this.#words, controls: this.controls, poster: pipeline.blank ? this.poster : "",
+      ...pipeline.tracks(this.#words), state, text: this.#text, words: this.#words, controls: this.controls,
+      poster: pipeline.blank ? this.poster || thumbnail : "",
       position: seekable && { start: seekable[0], end: seekable[1], time: this.currentTime, complete, rewound: complete || behindLive || state !== "live" },
       behindLive, audible: pipeline.audible, volume: this.volume, captions: this.#captions.labels, caption: this.#captions.showing,
       floats: canFloat, canFullScreen, fullScreen, facts: factsOf(this.stats, pipeline.rendition),

@@ -140,6 +140,11 @@ export class Pipeline {
     return hls ? hls.frames === 0 && hls.size[0] === 0 : screen.frames === 0 || screen.film.ended && !screen.rewind.playback;
   }
 
+  /** The URL of the stream's thumbnail, until the first frame; "" = none. */
+  get thumbnail() {
+    return this.blank && this.screen.frames === 0 ? this.seat.thumbnail : "";
+  }
+
   get audible() {
     return this.#volume > 0 && this.output.audible;
   }
