@@ -31,6 +31,6 @@ func Still(ctx context.Context, p ffmpeg.Program, t container.Track, keyFrame []
 	codec := codecs[init.Format()]
 	input := ffmpeg.Input{Codec: codec.id, Config: init.EntryBox(codec.config), FrameRate: StatedFrameRate(t)}
 	input.Width, input.Height = init.Size()
-	out.Deinterlace = interlaced(init.EntryBox("avcC"))
+	out.Deinterlace, out.ToneMap = interlaced(init.EntryBox("avcC")), HDR(t)
 	return p.Still(ctx, input, keyFrame, out)
 }

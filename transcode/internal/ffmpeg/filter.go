@@ -20,19 +20,23 @@ const referenceWhite, nominalPeak = 203, 1000
 // filters returns the chain from the decoder to the encoder.
 func (p Program) filters(out Output) string {
 	chain := []string{"sidedata=mode=delete:type=A53_CC"} // the caller copies captions itself
-	if out.Deinterlace {
-		chain = append(chain, "field=top") // unlike yadif, it does not wait for the next picture
-	}
-	if out.ToneMap != "" {
-		chain = append(chain, toneMap(out)...)
-	} else {
-		chain = append(chain, fmt.Sprintf("scale=%d:%d:out_range=tv", out.Width, out.Height))
-	}
+	chain = append(chain, scaling(out)...)
 	chain = append(chain, "setsar=1", "format=yuv420p")
 	if p.Filter != "" {
 		chain = append(chain, p.Filter)
 	}
 	return strings.Join(chain, ",")
+}
+
+// scaling returns filters that give progressive SDR of the output's size.
+func scaling(out Output) (chain []string) {
+	if out.Deinterlace {
+		chain = append(chain, "field=top") // unlike yadif, it does not wait for the next picture
+	}
+	if out.ToneMap != "" {
+		return append(chain, toneMap(out)...)
+	}
+	return append(chain, fmt.Sprintf("scale=%d:%d:out_range=tv", out.Width, out.Height))
 }
 
 // toneMap returns filters that scale HDR and turn it into SDR of BT.709. They scale first, since the rest works on floats.

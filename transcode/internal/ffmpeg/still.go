@@ -58,12 +58,7 @@ func (s Still) bounds() image.Rectangle {
 var rotationFilters = map[int][]string{90: {"transpose=clock"}, 180: {"hflip", "vflip"}, 270: {"transpose=cclock"}}
 
 func (s Still) filters() string {
-	var chain []string
-	if s.Deinterlace {
-		chain = append(chain, "field=top")
-	}
-	chain = append(chain, fmt.Sprintf("scale=%d:%d", s.Width, s.Height), "format=rgba")
-	chain = append(chain, rotationFilters[s.Rotation]...)
+	chain := slices.Concat(scaling(s.Output), []string{"format=rgba"}, rotationFilters[s.Rotation])
 	if s.Flip {
 		chain = append(chain, "hflip")
 	}

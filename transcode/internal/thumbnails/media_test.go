@@ -44,10 +44,12 @@ func (c corners) distance(o corners) (most int) {
 // The real ffmpeg, in its sandbox, makes of each source what a player would show.
 func TestSourcesGiveTheRightImage(t *testing.T) {
 	const (
-		bt709  = ",scale=out_color_matrix=bt709:out_range=tv,format=yuv420p"
-		tagged = " -colorspace bt709 -color_primaries bt709 -color_trc bt709"
-		x264   = "-c:v libx264 -preset ultrafast -qp 10"
-		x265   = "-c:v libx265 -preset ultrafast -x265-params log-level=none:qp=10:pools=none"
+		bt709     = ",scale=out_color_matrix=bt709:out_range=tv,format=yuv420p"
+		tagged    = " -colorspace bt709 -color_primaries bt709 -color_trc bt709"
+		x264      = "-c:v libx264 -preset ultrafast -qp 10"
+		x265      = "-c:v libx265 -preset ultrafast -x265-params log-level=none:qp=10:pools=none"
+		toHDR     = ",format=gbrp,zscale=pin=bt709:tin=bt709:min=gbr:rin=full:p=bt2020:m=bt2020nc:r=tv:npl=203:t="
+		hdrTagged = " -pix_fmt yuv420p10le -colorspace bt2020nc -color_primaries bt2020 -color_trc "
 	)
 	upright := corners{red, green, blue, grey}
 	missing := func(m sandbox.Mechanism) bool { return sandbox.Probe(t.Context(), m) != nil }
@@ -71,6 +73,8 @@ func TestSourcesGiveTheRightImage(t *testing.T) {
 		{"h265", bt709, x265 + tagged, 0, false, image.Pt(96, 64), upright, 6},
 		{"vp9", bt709, "-c:v libvpx-vp9 -deadline realtime -crf 10 -b:v 0" + tagged, 0, false, image.Pt(96, 64), upright, 6},
 		{"av1", bt709, "-c:v libaom-av1 -usage realtime -cpu-used 8 -crf 10" + tagged, 0, false, image.Pt(96, 64), upright, 6},
+		{"pq", toHDR + "smpte2084,format=yuv420p10le", x265 + hdrTagged + "smpte2084", 0, false, image.Pt(96, 64), upright, 16},
+		{"hlg", toHDR + "arib-std-b67,format=yuv420p10le", x265 + hdrTagged + "arib-std-b67", 0, false, image.Pt(96, 64), upright, 16},
 	} {
 		t.Run(c.name, func(t *testing.T) {
 			s := studio{s.Publisher, t}
