@@ -46,7 +46,7 @@ func (r *recording) join(previous *store.Run) {
 
 // continues reports whether the run goes on with the show of another.
 func (r *recording) continues(previous *store.Run) bool {
-	silence := time.Duration(r.target.Now()-max(previous.Extent().Last, previous.Started().UnixMilli())) * time.Millisecond
+	silence := previous.Silence(r.target.Now())
 	return r.mayContinue(previous) && (silence <= timeline.MaxBreak || len(r.target.Spans()) > 0)
 }
 

@@ -120,7 +120,7 @@ func describe(run *store.Run) apitypes.Recording {
 	e := run.Extent()
 	entry := apitypes.Recording{
 		Broadcast: run.Broadcast, Run: run.ID, Path: replay.Path(run.Broadcast, run.ID), Live: !run.Ended(),
-		First: time.UnixMilli(e.First).UTC(), Last: time.UnixMilli(e.Last).UTC(), Bytes: e.Bytes, Unreadable: run.Unreadable(),
+		First: time.UnixMilli(e.First).UTC(), Last: time.UnixMilli(run.LastFrame()).UTC(), Bytes: e.Bytes, Unreadable: run.Unreadable(),
 	}
 	if from, to, ok := run.Span(); ok {
 		zero := run.Zero()

@@ -154,7 +154,12 @@ func (r *Run) end(replaced bool) error {
 		ending.Go(func() error { return t.end(replaced) })
 	}
 	err := ending.Wait()
-	r.update(func() { r.state.Ended = true })
+	last := r.newestMedia()
+	r.update(func() {
+		if !r.state.Ended {
+			r.state.Ended, r.state.LastFrame = true, last
+		}
+	})
 	return errors.Join(err, r.Save())
 }
 

@@ -7,6 +7,7 @@ import (
 	"maps"
 	"slices"
 	"sync"
+	"sync/atomic"
 	"time"
 
 	"github.com/moqmesh/moqmesh/archive/internal/chunk"
@@ -30,6 +31,8 @@ type Track struct {
 	run  *Run
 	key  string
 	file manifest
+
+	lastFrame atomic.Int64 // arrival of the newest frame that this process has stored; 0 = none
 
 	mu       sync.Mutex // guards what follows
 	state    trackManifest

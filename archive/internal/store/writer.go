@@ -109,6 +109,7 @@ func (w *Writer) writeRecord(r chunk.Record) error {
 	s.Counters.Bytes.Add(uint64(written))
 	if r.Kind == chunk.Frame {
 		s.Counters.Frames.Add(1)
+		w.lastFrame.Store(r.Arrival)
 		w.unfinished[r.Group]++
 	} else {
 		delete(w.unfinished, r.Group)
