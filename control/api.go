@@ -106,7 +106,13 @@ func (s *Server) register(api huma.API) {
 	add(s, api, call{method: "GET", path: "/v1/streams/{id}/keys", who: accountCall, name: "list-stream-keys", summary: "List the keys of a stream"}, streams.listStreamKeys)
 	add(s, api, call{method: "DELETE", path: "/v1/streams/{id}/keys/{key}", who: accountCall, role: Operate, name: "remove-stream-key", summary: "Withdraw a key, and end what is published with it"}, streams.removeStreamKey)
 
-	add(s, api, call{method: "GET", path: "/v1/recordings", who: accountCall, name: "list-recordings", summary: "List the recordings of an account or a stream"}, recordings.listRecordings)
+	add(s, api, call{method: "GET", path: "/v1/timelines", who: accountCall, name: "list-timelines", summary: "List the recorded shows of an account or a stream"}, recordings.listTimelines)
+	add(s, api, call{method: "GET", path: "/v1/timelines/{id}", who: accountCall, name: "timeline", summary: "Show a timeline"}, recordings.timeline)
+	add(s, api, call{method: "POST", path: "/v1/timelines/{id}/clip", who: accountCall, role: Operate, name: "timeline-clip", summary: "Get addresses at which a timeline, or a part of it, can be played and downloaded"}, recordings.timelineClip)
+	add(s, api, call{method: "PATCH", path: "/v1/timelines/{id}", who: accountCall, role: Operate, name: "change-timeline", summary: "Open a timeline to the anonymous viewers of its stream, or close it"}, recordings.changeTimeline)
+	add(s, api, call{method: "DELETE", path: "/v1/timelines/{id}", who: accountCall, role: Operate, name: "remove-timeline", summary: "Have archives delete the runs of a timeline", status: 202}, recordings.removeTimeline)
+
+	add(s, api, call{method: "GET", path: "/v1/recordings", who: accountCall, name: "list-recordings", summary: "List the recorded runs of an account, a stream or a timeline"}, recordings.listRecordings)
 	add(s, api, call{method: "POST", path: "/v1/recordings/{id}/clip", who: accountCall, role: Operate, name: "clip", summary: "Get addresses at which a recording, or a part of it, can be played and downloaded"}, recordings.clip)
 	add(s, api, call{method: "PATCH", path: "/v1/recordings/{id}", who: accountCall, role: Operate, name: "change-recording", summary: "Open a recording to the anonymous viewers of its stream, or close it"}, recordings.changeRecording)
 	add(s, api, call{method: "PATCH", path: "/v1/streams/{id}/recordings", who: accountCall, role: Operate, name: "change-stream-recordings", tag: "recordings", summary: "Open or close all that a stream has recorded so far"}, recordings.changeOfStream)

@@ -46,8 +46,34 @@ func (s recordingAPI) clip(ctx context.Context, in *clipRequest) (*oneClip, erro
 		return nil, err
 	}
 	about(ctx, "recordings", in.ID)
-	asked, directory := cmp.Or(in.Body, new(clipBody)), s.addresses.directory()
-	span, err := asked.span(now(), r.Live)
+	source := clipSource{scope: scope, stream: r.Stream, broadcast: r.Broadcast, run: r.Run, archives: archives, growing: r.Live, end: now()}
+	return s.issueClip(ctx, source, in.Body)
+}
+
+// clipSource is what a clip is cut from: a run or a timeline.
+type clipSource struct {
+	scope, stream, broadcast string
+	run, timeline            string // the archive's id; one of them is ""
+	archives                 []string
+	growing                  bool
+	end                      time.Time // of a source that is growing
+}
+
+// path returns what a token has to grant for a range of the source.
+func (c clipSource) path(span position.Range) string {
+	switch {
+	case c.timeline != "":
+		return replay.Prefix(c.broadcast) + "/" + span.TimelineSegment(c.timeline)
+	case span != (position.Range{}):
+		return replay.Prefix(c.broadcast) + "/" + span.Segment(c.run)
+	}
+	return replay.Path(c.broadcast, c.run)
+}
+
+// issueClip returns the addresses of a clip, and saves their token. body may be nil.
+func (s recordingAPI) issueClip(ctx context.Context, source clipSource, body *clipBody) (*oneClip, error) {
+	asked, directory := cmp.Or(body, new(clipBody)), s.addresses.directory()
+	span, err := asked.span(source.end, source.growing)
 	if err != nil {
 		return nil, err
 	}
@@ -55,30 +81,30 @@ func (s recordingAPI) clip(ctx context.Context, in *clipRequest) (*oneClip, erro
 	if err != nil {
 		return nil, err
 	}
-	t := store.Token{ID: clipTokenID(r.Stream, callerOf(ctx)), Scope: scope, Stream: r.Stream, Issued: life.issued, Expires: life.expires}
-	jwt, err := s.signClip(t, r, span)
+	t := store.Token{ID: clipTokenID(source.stream, callerOf(ctx)), Scope: source.scope, Stream: source.stream, Issued: life.issued, Expires: life.expires}
+	jwt, err := s.signClip(t, source.path(span))
 	if err != nil {
 		return nil, err
 	}
 	if callerOf(ctx).scope != "" {
-		if err := s.limits.CheckTraffic(ctx, scope); err != nil {
+		if err := s.limits.CheckTraffic(ctx, source.scope); err != nil {
 			return nil, err
 		}
 	}
-	address := directory.Clip(archives, r.Broadcast)
+	address := directory.Clip(source.archives, source.broadcast)
 	if address == "" {
 		return nil, problem(http.StatusServiceUnavailable, "the archive of this recording has no public address: the operator has to set its member.id and member.urls").as(codeNotConfigured)
 	}
-	query := url.Values{"run": {r.Run}, "jwt": {jwt}}
-	for name, value := range map[string]string{"from": asked.From, "to": asked.To} {
+	query := url.Values{"jwt": {jwt}}
+	for name, value := range map[string]string{"run": source.run, "timeline": source.timeline, "from": asked.From, "to": asked.To} {
 		if value != "" {
 			query.Set(name, value)
 		}
 	}
 	address += "?" + query.Encode()
 	out := apitypes.Clip{URL: address, Download: address + "&download=1", TokenID: t.ID, ExpiresAt: t.Expires.Unix()}
-	if span == (position.Range{}) { // a playlist cannot be held to a range
-		out.HLS = directory.HLS(replay.Prefix(r.Broadcast)+"/"+r.Run, jwt)
+	if span == (position.Range{}) && source.run != "" { // a playlist cannot be held to a range
+		out.HLS = directory.HLS(replay.Prefix(source.broadcast)+"/"+source.run, jwt)
 	}
 	if err := promise(ctx, &oneClip{out}); err != nil {
 		return nil, err
@@ -126,18 +152,14 @@ func clipTokenID(stream string, by caller) string {
 	return tokenid.New(stream, tokenid.ForClip(random))
 }
 
-// signClip returns the JWT of t, which reads a range of one recording and nothing else. It has no seat, and cannot be renewed.
-func (s recordingAPI) signClip(t store.Token, r apitypes.ListedRecording, span position.Range) (string, error) {
+// signClip returns the JWT of t, which reads one path and nothing else. It has no seat, and cannot be renewed.
+func (s recordingAPI) signClip(t store.Token, path string) (string, error) {
 	known := s.docs.Snapshot()
 	if known == nil {
 		return "", errNotReady
 	}
 	if _, deleted := known.Deleted[t.Scope]; deleted || known.IsSuspended(t.Scope) {
 		return "", problem(http.StatusForbidden, "the account is suspended or deleted").as(codeSuspended)
-	}
-	path := replay.Path(r.Broadcast, r.Run)
-	if span != (position.Range{}) {
-		path = replay.Prefix(r.Broadcast) + "/" + span.Segment(r.Run)
 	}
 	pattern, err := token.ParsePattern(strings.TrimPrefix(path, t.Scope+"/"))
 	if err != nil || strings.Contains(path, "*") {

@@ -153,6 +153,8 @@ func TestAuditTrail(t *testing.T) {
 	do("PATCH", "/v1/recordings/rc_a", account.Key, `{"public":false}`)
 	do("PATCH", stream+"/recordings", bertsKey, `{"public":true}`)
 	do("DELETE", stream+"/viewers", bertsKey, "")
+	do("PATCH", "/v1/timelines/tl_a", account.Key, `{"public":false}`)
+	do("DELETE", "/v1/timelines/tl_a", account.Key, "")
 	do("DELETE", "/v1/recordings/rc_a", account.Key, "")
 	do("DELETE", stream+"/recordings", bertsKey, "")
 	do("DELETE", at+"/recordings", carlsKey, "")
@@ -196,7 +198,7 @@ func TestAuditTrail(t *testing.T) {
 		if slices.Contains(needLiveStream, op.OperationID) {
 			continue
 		}
-		if issues := op.OperationID == "publisher-token" || op.OperationID == "viewer-token" || op.OperationID == "clip"; found[op.OperationID] != (call[0] != "GET" && !issues) {
+		if issues := op.OperationID == "publisher-token" || op.OperationID == "viewer-token" || strings.HasSuffix(op.OperationID, "clip"); found[op.OperationID] != (call[0] != "GET" && !issues) {
 			t.Errorf("%v is in the trail: %v", call, found[op.OperationID])
 		}
 	}

@@ -50,7 +50,9 @@ func TestEveryListHasPages(t *testing.T) {
 		i.call("POST", "/v1/tokens/viewer", key, `{"stream":"`+stream+`"}`).want(200)
 		i.joinWith(fmt.Sprintf(`{"region":"r%d"}`, n), fmt.Sprintf("m%d.example", n))
 		run := apitypes.RunSummary{ID: "rc_a", Broadcast: scope + "/cam", Run: "1", First: now(), Last: now()}
-		runs := []apitypes.ReportedRun{{RunSummary: run, Started: now()}}
+		own := run
+		own.ID = fmt.Sprint("rc_", n)
+		runs := []apitypes.ReportedRun{{RunSummary: run, Started: now()}, {RunSummary: own, Started: now()}}
 		report := apitypes.ArchiveReport{Epoch: "e", Now: now(), Runs: runs}
 		if _, err := i.s.store.Inventory().Report(t.Context(), now(), fmt.Sprint("a", n), report); err != nil {
 			t.Fatal(err)
@@ -66,6 +68,7 @@ func TestEveryListHasPages(t *testing.T) {
 		"list-members":      {"/v1/members?", "members", "id"},
 		"list-prices":       {"/v1/prices?", "regions", "region"},
 		"list-recordings":   {"/v1/recordings?scope=" + scope, "recordings", "archive"},
+		"list-timelines":    {"/v1/timelines?scope=" + scope, "timelines", "id"},
 		"list-archives":     {"/v1/archives?", "archives", "id"},
 	}
 	for name, l := range lists {

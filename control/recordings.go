@@ -24,8 +24,8 @@ type recordingAPI struct {
 	limits    *limits.Limiter
 }
 
-// ownScope returns the account of a recording, stream or account, if that is the caller or an operator calls. kind is the prefix
-// that the id must have.
+// ownScope returns the account of a recording, timeline, stream or account, if that is the caller or an operator calls. kind is
+// the prefix that the id must have.
 func (s recordingAPI) ownScope(ctx context.Context, kind, id string) (string, error) {
 	if !strings.HasPrefix(id, kind) {
 		return "", problem(http.StatusNotFound, "want an id that begins with "+kind)
@@ -38,25 +38,41 @@ func (s recordingAPI) ownScope(ctx context.Context, kind, id string) (string, er
 }
 
 type recordingFilter struct {
-	Scope  string `query:"scope" maxLength:"200" doc:"account to ask about, for operators; it may have been deleted"`
-	Stream string `query:"stream" maxLength:"200" doc:"only those of this stream, which may have been deleted"`
+	Scope    string `query:"scope" maxLength:"200" doc:"account to ask about, for operators; it may have been deleted"`
+	Stream   string `query:"stream" maxLength:"200" doc:"only those of this stream, which may have been deleted"`
+	Timeline string `query:"timeline" maxLength:"200" doc:"only the runs of this timeline"`
 	params.Paging
 }
 
 type recordingList struct{ Body apitypes.RecordingPage }
 
-func (s recordingAPI) listRecordings(ctx context.Context, in *recordingFilter) (_ *recordingList, err error) {
-	scope := cmp.Or(callerOf(ctx).scope, in.Scope)
-	if in.Stream != "" {
-		if scope, err = s.ownScope(ctx, "st_", in.Stream); err != nil {
-			return nil, err
+func (s recordingAPI) listRecordings(ctx context.Context, in *recordingFilter) (*recordingList, error) {
+	kind, of := "st_", in.Stream
+	if in.Timeline != "" {
+		if in.Stream != "" {
+			return nil, problem(http.StatusBadRequest, "want stream or timeline, not both")
 		}
+		kind, of = "tl_", in.Timeline
 	}
-	if scope == "" {
-		return nil, problem(http.StatusBadRequest, "scope is missing: an operator names an account or a stream")
+	scope, err := s.listedScope(ctx, in.Scope, kind, of)
+	if err != nil {
+		return nil, err
 	}
-	page, err := s.store.Inventory().Recordings(ctx, scope, in.Stream, in.After, in.Size())
+	page, err := s.store.Inventory().Recordings(ctx, scope, of, in.After, in.Size())
 	return &recordingList{page}, err
+}
+
+// listedScope returns the account that a list is about: that of an id with the prefix kind, or without one the caller's own, or the
+// one that an operator has named.
+func (s recordingAPI) listedScope(ctx context.Context, named, kind, id string) (string, error) {
+	if id != "" {
+		return s.ownScope(ctx, kind, id)
+	}
+	scope := cmp.Or(callerOf(ctx).scope, named)
+	if scope == "" {
+		return "", problem(http.StatusBadRequest, "scope is missing: an operator names an account or a stream")
+	}
+	return scope, nil
 }
 
 type recordingPath struct {
@@ -82,11 +98,19 @@ func (s recordingAPI) orderDeletion(ctx context.Context, kind, id string) (*dele
 	if err != nil {
 		return nil, err
 	}
-	if kind == "rc_" { // its id says nothing once it is gone
+	order := s.store.Inventory().OrderDeletion
+	switch kind { // these ids say nothing once they are gone
+	case "rc_":
 		about(ctx, "accounts", scope, "recordings", id)
+	case "tl_":
+		about(ctx, "accounts", scope, "timelines", id)
+		order = s.store.Inventory().OrderTimelineDeletion
 	}
 	c := callerOf(ctx)
-	ordered, err := s.store.Inventory().OrderDeletion(ctx, now(), id, cmp.Or(c.operator.Name, c.scope))
+	ordered, err := order(ctx, now(), id, cmp.Or(c.operator.Name, c.scope))
+	if errors.Is(err, store.ErrSharedRun) {
+		return nil, problem(http.StatusConflict, store.ErrSharedRun.Error())
+	}
 	if err != nil {
 		return nil, err
 	}
@@ -94,7 +118,7 @@ func (s recordingAPI) orderDeletion(ctx context.Context, kind, id string) (*dele
 	return &deletionOrdered{ordered}, nil
 }
 
-// accessChange opens or closes a recording, or all those of a stream.
+// accessChange opens or closes a recording, a timeline, or all those of a stream.
 type accessChange struct {
 	ID   string `path:"id" maxLength:"200"`
 	Body struct {
@@ -117,6 +141,8 @@ func (s recordingAPI) setPublic(ctx context.Context, kind string, in *accessChan
 	switch err := set(ctx, now(), in.ID, in.Body.Public); {
 	case errors.Is(err, store.ErrStillPrivate):
 		return problem(http.StatusConflict, store.ErrStillPrivate.Error())
+	case errors.Is(err, store.ErrSharedRun):
+		return problem(http.StatusConflict, store.ErrSharedRun.Error())
 	case errors.Is(err, store.ErrNotFound):
 		return problem(http.StatusNotFound, "only the recordings of a stream that exists can be public")
 	case err != nil:

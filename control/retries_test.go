@@ -52,6 +52,7 @@ func (i *instance) creations() map[string]creation {
 		"publisher-token": {"/v1/tokens/publisher", key, ofStream, "tokens"},
 		"viewer-token":    {"/v1/tokens/viewer", key, ofStream, "seats"},
 		"clip":            {"/v1/recordings/rc_a/clip", key, "", "tokens"},
+		"timeline-clip":   {"/v1/timelines/tl_a/clip", key, "", "tokens"},
 		"invite":          {"/v1/members/tickets", testOperator, `{"region":"new"}`, "join_tickets"},
 	}
 }

@@ -4,7 +4,6 @@ import (
 	"context"
 	"encoding/json"
 	"net/http"
-	"slices"
 	"time"
 	"unicode/utf8"
 
@@ -14,9 +13,8 @@ import (
 )
 
 const (
-	shownRecordings   = 100
-	maxRecordingPages = 50   // that are read to find the newest
-	maxNamespace      = 1024 // as in the schema of newStream, which forms do not pass through
+	shownTimelines = 100
+	maxNamespace   = 1024 // as in the schema of newStream, which forms do not pass through
 )
 
 // operatorViewing is how long the button on a stream's page lets an operator watch. The audit trail has no entries for renewals.
@@ -62,31 +60,10 @@ func (d *streamDesk) Setup(ctx context.Context, id string) (*accountuse.Setup, e
 			return nil, err
 		}
 		v := &accountuse.Setup{Stream: stream.Body, Keys: keys.Body.Keys}
-		v.Recordings, v.More, err = d.newestRecordings(ctx, id)
+		newest, err := d.recordings.store.Inventory().NewestTimelines(ctx, now(), id, shownTimelines+1)
+		v.Timelines, v.More = newest[:min(len(newest), shownTimelines)], len(newest) > shownTimelines
 		return v, err
 	})
-}
-
-// newestRecordings lists a recording once, however many archives have it.
-func (d *streamDesk) newestRecordings(ctx context.Context, stream string) (all []apitypes.ListedRecording, more bool, err error) {
-	filter, seen := recordingFilter{Stream: stream}, make(map[string]bool)
-	for range maxRecordingPages {
-		page, err := d.recordings.listRecordings(ctx, &filter)
-		if err != nil {
-			return nil, false, err
-		}
-		for _, r := range page.Body.Recordings {
-			if !seen[r.ID] {
-				seen[r.ID], all = true, append(all, r)
-			}
-		}
-		all = slices.Clone(all[max(0, len(all)-shownRecordings):])
-		if filter.After = page.Body.Next; filter.After == "" {
-			break
-		}
-	}
-	slices.Reverse(all)
-	return all, len(seen) > len(all), nil
 }
 
 // AddStream creates a stream with a key.
@@ -157,9 +134,9 @@ func (d *streamDesk) ViewerToken(ctx context.Context, stream string) (token stri
 	return token, err
 }
 
-func (d *streamDesk) Clip(ctx context.Context, recording string) (clip apitypes.Clip, err error) {
-	err = d.does(ctx, "clip", "recordings/"+recording, func(ctx context.Context) error {
-		out, err := d.recordings.clip(ctx, &clipRequest{ID: recording})
+func (d *streamDesk) Clip(ctx context.Context, timeline string) (clip apitypes.Clip, err error) {
+	err = d.does(ctx, "timeline-clip", "timelines/"+timeline, func(ctx context.Context) error {
+		out, err := d.recordings.timelineClip(ctx, &timelineClipRequest{ID: timeline})
 		if err == nil {
 			clip = out.Body
 		}
@@ -168,24 +145,24 @@ func (d *streamDesk) Clip(ctx context.Context, recording string) (clip apitypes.
 	return clip, err
 }
 
-func (d *streamDesk) RemoveRecording(ctx context.Context, stream, recording string) error {
+func (d *streamDesk) RemoveTimeline(ctx context.Context, stream, timeline string) error {
 	defer d.setups.forget(stream)
-	return d.does(ctx, "remove-recording", "recordings/"+recording, func(ctx context.Context) (err error) {
-		_, err = d.recordings.removeRecording(ctx, &recordingPath{recording})
+	return d.does(ctx, "remove-timeline", "timelines/"+timeline, func(ctx context.Context) (err error) {
+		_, err = d.recordings.removeTimeline(ctx, &timelinePath{timeline})
 		return err
 	})
 }
 
-// SetRecordingPublic opens a recording to the anonymous viewers of its stream, or closes it.
-func (d *streamDesk) SetRecordingPublic(ctx context.Context, stream, recording string, public bool) error {
+// SetTimelinePublic opens a timeline to the anonymous viewers of its stream, or closes it.
+func (d *streamDesk) SetTimelinePublic(ctx context.Context, stream, timeline string, public bool) error {
 	defer d.setups.forget(stream)
-	in := &accessChange{ID: recording}
+	in := &accessChange{ID: timeline}
 	in.Body.Public = public
-	return d.does(ctx, "change-recording", "recordings/"+recording, func(ctx context.Context) error {
+	return d.does(ctx, "change-timeline", "timelines/"+timeline, func(ctx context.Context) error {
 		if err := json.NewEncoder(callerOf(ctx).request).Encode(in.Body); err != nil { // the details in the audit trail
 			return err
 		}
-		_, err := d.recordings.changeRecording(ctx, in)
+		_, err := d.recordings.changeTimeline(ctx, in)
 		return err
 	})
 }

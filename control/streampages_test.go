@@ -33,7 +33,7 @@ func TestStreamForms(t *testing.T) {
 	of := "stream=" + stream
 	forms := map[string]string{
 		"add-stream": "namespace=other&scope=" + scope, "add-key": of, "watch": of, "remove-key": of + "&item=" + find("key_", page),
-		"recording": of + "&item=" + find("rc_", page), "remove-recording": of + "&item=" + find("rc_", page),
+		"recording": of + "&item=" + find("tl_", page), "remove-recording": of + "&item=" + find("tl_", page),
 	}
 	for action, form := range forms {
 		i.submit(account, own, action, form).want(401)
@@ -59,7 +59,7 @@ func TestStreamForms(t *testing.T) {
 	i.call("POST", "/v1/tokens/ingest", key, "{}").want(401)
 	i.open(testOperator, "/streams?id="+stream).reads("being deleted")
 	trail := i.call("GET", "/v1/changes", testOperator, "").want(200).body
-	for _, part := range []string{`"add-stream"`, `"record":true`, `"viewer-token"`, `"add-stream-key"`, `"remove-stream-key"`, `"remove-recording"`} {
+	for _, part := range []string{`"add-stream"`, `"record":true`, `"viewer-token"`, `"add-stream-key"`, `"remove-stream-key"`, `"remove-timeline"`} {
 		if strings.Count(trail, part) != 1 {
 			t.Errorf("want %s once in the audit trail:\n%s", part, trail)
 		}

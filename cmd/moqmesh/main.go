@@ -56,6 +56,7 @@ func commands() []cli.Command {
 		controlcmd.Apply,
 		controlcmd.Audit,
 		mediacmd.Fetch,
+		controlcmd.Timeline,
 		controlcmd.Recording,
 		archivecmd.Recordings,
 		archivecmd.Clip,

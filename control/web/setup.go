@@ -27,9 +27,9 @@ type setupDesk interface {
 	AddKey(ctx context.Context, stream string) (apitypes.Stream, error)
 	RemoveKey(ctx context.Context, stream, key string) error
 	ViewerToken(ctx context.Context, stream string) (string, error)
-	Clip(ctx context.Context, recording string) (apitypes.Clip, error)
-	RemoveRecording(ctx context.Context, stream, recording string) error
-	SetRecordingPublic(ctx context.Context, stream, recording string, public bool) error
+	Clip(ctx context.Context, timeline string) (apitypes.Clip, error)
+	RemoveTimeline(ctx context.Context, stream, timeline string) error
+	SetTimelinePublic(ctx context.Context, stream, timeline string, public bool) error
 }
 
 func (o *operator) handleSetup(mux *http.ServeMux) {
@@ -38,7 +38,7 @@ func (o *operator) handleSetup(mux *http.ServeMux) {
 	mux.HandleFunc("POST /operator/remove-key", form(removal(o.setup.RemoveKey, "keys")))
 	mux.HandleFunc("POST /operator/watch", form(o.watch))
 	mux.HandleFunc("POST /operator/recording", form(o.showRecording))
-	mux.HandleFunc("POST /operator/remove-recording", form(removal(o.setup.RemoveRecording, "recordings")))
+	mux.HandleFunc("POST /operator/remove-recording", form(removal(o.setup.RemoveTimeline, "recordings")))
 	mux.HandleFunc("POST /operator/change-recording", form(o.changeRecording))
 }
 
@@ -79,7 +79,7 @@ func removal(remove func(ctx context.Context, stream, id string) error, section 
 
 func (o *operator) changeRecording(w http.ResponseWriter, r *http.Request) error {
 	stream := r.PostForm.Get("stream")
-	err := o.setup.SetRecordingPublic(r.Context(), stream, r.PostForm.Get("item"), r.PostForm.Has("public"))
+	err := o.setup.SetTimelinePublic(r.Context(), stream, r.PostForm.Get("item"), r.PostForm.Has("public"))
 	return redirect(w, "streams?id="+url.QueryEscape(stream)+"#recordings", err)
 }
 
@@ -153,7 +153,5 @@ func (v setupView) NeedsToken() bool {
 	return !v.Public || strings.Contains(v.HLS, "/"+apitypes.TokenPlaceholder+"/")
 }
 
-// Length is the time from the first arrival to the last, which includes any wait for an encoder that has vanished.
-func (setupView) Length(r apitypes.ListedRecording) string {
-	return span(int(r.Last.Sub(r.First).Seconds()))
-}
+// Length returns how long the media of a timeline lasts.
+func (setupView) Length(t apitypes.Timeline) string { return span(int(t.Length().Seconds())) }

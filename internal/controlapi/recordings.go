@@ -10,7 +10,11 @@ import (
 
 // Recordings returns those of a stream, or of an account if stream is "". scope is "" for the account of the key.
 func (a *Client) Recordings(ctx context.Context, scope, stream string) ([]apitypes.ListedRecording, error) {
-	all, q := []apitypes.ListedRecording{}, url.Values{"scope": {scope}, "stream": {stream}}
+	return a.recordings(ctx, url.Values{"scope": {scope}, "stream": {stream}})
+}
+
+func (a *Client) recordings(ctx context.Context, q url.Values) ([]apitypes.ListedRecording, error) {
+	all := []apitypes.ListedRecording{}
 	for {
 		page, _, err := call[apitypes.RecordingPage](ctx, a, http.MethodGet, "/v1/recordings?"+q.Encode(), nil)
 		if all = append(all, page.Recordings...); err != nil || page.Next == "" || page.Next == q.Get("after") {

@@ -47,9 +47,14 @@ func Prefix(broadcast string) string {
 func Path(broadcast, run string) string { return Prefix(broadcast) + "/" + run + suffix }
 
 // RecordingID returns the id of a run at the control API.
-func RecordingID(broadcast, run string) string {
-	sum := sha256.Sum256([]byte(Path(broadcast, run)))
-	return "rc_" + hex.EncodeToString(sum[:12])
+func RecordingID(broadcast, run string) string { return "rc_" + digest(broadcast, run) }
+
+// TimelineID returns the id that the control API derives from an archive's own id of a timeline.
+func TimelineID(broadcast, name string) string { return "tl_" + digest(broadcast, name) }
+
+func digest(broadcast, id string) string {
+	sum := sha256.Sum256([]byte(Path(broadcast, id)))
+	return hex.EncodeToString(sum[:12])
 }
 
 // Split undoes Path. ok is false for any other path.

@@ -29,7 +29,7 @@ func TestReportsNameOnlyWhatHasChanged(t *testing.T) {
 		t.Helper()
 		e.Report() // whose answer is lost
 		r := e.Report()
-		if e.Acknowledged(r, r.Seq+1); len(r.Runs) != runs || len(r.Gone) != gone || r.Complete != complete || e.Behind() != behind {
+		if e.Acknowledged(r, apitypes.ArchiveOrders{Seq: r.Seq + 1, Timelines: true}); len(r.Runs) != runs || len(r.Gone) != gone || r.Complete != complete || e.Behind() != behind {
 			t.Errorf("%d runs, %d gone, complete %t, behind %t", len(r.Runs), len(r.Gone), r.Complete, e.Behind())
 		}
 	}

@@ -43,13 +43,13 @@ func (s *Server) authorise(w http.ResponseWriter, r *http.Request) (broadcast st
 	return broadcast, grant, true
 }
 
-// authoriseClip is authorise that also accepts the token of a clip with a range, and returns that range. For other tokens it has
-// no ends.
+// authoriseClip is authorise that also accepts the token of a clip with a range or of a timeline, and returns its range. For other
+// tokens that has no ends.
 func (s *Server) authoriseClip(w http.ResponseWriter, r *http.Request) (broadcast string, grant auth.Grant, granted position.Range, ok bool) {
 	if broadcast, ok = s.name(w, r); !ok {
 		return "", grant, granted, false
 	}
-	grant, granted, ranged, err := s.gate.Range(r.Context(), httpgate.Token(r), broadcast, r.URL.Query().Get("run"))
+	grant, granted, ranged, err := s.rangeOf(r, broadcast)
 	switch {
 	case err != nil:
 		s.counts.refused.Add(1)
@@ -61,6 +61,16 @@ func (s *Server) authoriseClip(w http.ResponseWriter, r *http.Request) (broadcas
 	}
 	broadcast, grant, ok = s.authorise(w, r)
 	return broadcast, grant, position.Range{}, ok
+}
+
+// rangeOf is [httpgate.Gate.Range] for the run or the timeline that a request names.
+func (s *Server) rangeOf(r *http.Request, broadcast string) (grant auth.Grant, granted position.Range, ok bool, err error) {
+	query := r.URL.Query()
+	if id := query.Get("timeline"); id != "" && query.Get("run") == "" {
+		t, err := s.gate.Timeline(r.Context(), httpgate.Token(r), broadcast)
+		return t.Grant, t.Range, t.ID == id, err
+	}
+	return s.gate.Range(r.Context(), httpgate.Token(r), broadcast, query.Get("run"))
 }
 
 // readable returns the runs of a broadcast that a grant may read, the oldest first.

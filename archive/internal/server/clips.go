@@ -189,7 +189,7 @@ func (s *Server) clip(w http.ResponseWriter, r *http.Request) {
 			s.refuseClip(w, clip.ErrEmpty)
 			return
 		}
-		if source.Single() && !q.Has("later") {
+		if source.Single() && !q.Has("later") && !tokenid.IsClip(grant.TokenID) { // such a token is for the source as it is named
 			source = clip.OfRun(source.Last())
 		}
 		w.Header().Set("Location", q.link(source, map[string]string{"from": seconds(req.From), "to": seconds(min(req.To, end))}))

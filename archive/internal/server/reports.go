@@ -70,7 +70,7 @@ func (r *reporter) exchange(ctx context.Context, api *controlapi.Client) error {
 		r.epoch = nil
 		return nil
 	}
-	r.epoch.Acknowledged(report, orders.Seq)
+	r.epoch.Acknowledged(report, orders)
 	err := r.obey(ctx, orders.Delete)
 	r.confirm(orders.Owners)
 	return err

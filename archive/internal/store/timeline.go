@@ -14,6 +14,12 @@ const maxSpans = 1000
 // TimelineID names the timeline that the run joined last. A run that never joined one, as in 0.3.0, is a timeline of its own.
 func (r *Run) TimelineID() string { return cmp.Or(r.snapshot().Timeline, r.ID) }
 
+// Joined reports whether the run has been made part of a timeline.
+func (r *Run) Joined() bool { return r.snapshot().Timeline != "" }
+
+// Siblings returns all runs of its broadcast, the oldest first.
+func (r *Run) Siblings() []*Run { return r.store.Runs(r.Broadcast) }
+
 // Join makes the run part of a timeline, which has none of its media until PutSpan is called. Save stores that.
 func (r *Run) Join(id string) {
 	earlier := r.Spans()

@@ -5,9 +5,9 @@ import "github.com/moqmesh/moqmesh/internal/controlapi/apitypes"
 // Setup is a stream with its addresses, keys and recordings.
 type Setup struct {
 	apitypes.Stream
-	Keys       []apitypes.StreamKey
-	Recordings []apitypes.ListedRecording // the newest first
-	More       bool                       // it has other recordings too
+	Keys      []apitypes.StreamKey
+	Timelines []apitypes.Timeline // the newest first
+	More      bool                // it has older ones too
 }
 
 // NewStream is what an operator enters to create a stream.

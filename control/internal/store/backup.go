@@ -22,7 +22,7 @@ var tables = []string{
 	"deleted_streams", "deleted_accounts", "handovers", "archives", "recordings", "deletion_orders", "services",
 	"private_periods", "recording_choices",
 	"members", // without their tickets, which a restore would make valid again
-	"region_prices", "receipts",
+	"region_prices", "receipts", "timelines", "timeline_parts",
 }
 
 // since names the schema that brought a table, for those that the first one lacks.
@@ -33,7 +33,7 @@ var since = map[string]int64{
 	"services":        19,
 	"members":         20,
 	"private_periods": 27, "recording_choices": 27,
-	"region_prices": 29, "receipts": 30,
+	"region_prices": 29, "receipts": 30, "timelines": 32, "timeline_parts": 32,
 }
 
 // tablesOf returns the tables of a schema.

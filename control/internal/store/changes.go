@@ -19,7 +19,7 @@ const (
 )
 
 // TokenCalls are the calls of the API that issue a token.
-var TokenCalls = []string{"publisher-token", "viewer-token", "clip"}
+var TokenCalls = []string{"publisher-token", "viewer-token", "clip", "timeline-clip"}
 
 // Change is an entry of the audit trail: who changed what, when and from where.
 type Change struct {

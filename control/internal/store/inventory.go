@@ -17,13 +17,17 @@ type Inventory struct{ db *database }
 // Inventory returns that part.
 func (s *Store) Inventory() Inventory { return Inventory{s.database} }
 
-// Recordings returns up to limit recordings of an account, or of one of its streams, starting behind the Next of an earlier page.
-func (s Inventory) Recordings(ctx context.Context, scope, stream, after string, limit int) (apitypes.RecordingPage, error) {
+// Recordings returns up to limit recordings of an account, starting behind the Next of an earlier page. of is "", or the id of the
+// stream or timeline to which they belong.
+func (s Inventory) Recordings(ctx context.Context, scope, of, after string, limit int) (apitypes.RecordingPage, error) {
 	cursor := append(strings.SplitN(after, ".", 3), "", "")
 	began, _ := strconv.ParseInt(cursor[0], 10, 64) // 0 = from the start
 	where, args := `scope = $5`, []any{began, cursor[1], cursor[2], limit, scope}
-	if stream != "" {
-		where, args = `scope || '' = $5 AND owner = $6`, append(args, stream) // so that the index of owners is used
+	switch { // "|| ''" keeps the index of scopes from being used
+	case strings.HasPrefix(of, "tl_"):
+		where, args = `scope || '' = $5 AND id IN (SELECT recording FROM timeline_parts WHERE timeline = $6)`, append(args, of)
+	case of != "":
+		where, args = `scope || '' = $5 AND owner = $6`, append(args, of)
 	}
 	all, err := list(ctx, s.db.read, func(scan func(...any) error) (r apitypes.ListedRecording, err error) {
 		var first, last int64
@@ -65,39 +69,55 @@ func (s Inventory) Recorded(ctx context.Context, now time.Time, stopped map[stri
 		err = scan(&stream, &archive)
 		recorded[stream] = recorded[stream] || !stopped[archive]
 		return stream, err
-	}, `SELECT owner, archive FROM recordings JOIN archives ON archives.id = archive WHERE `+among+` AND live = 1 AND seen_ms > $2`, arg, toMs(now.Add(-2*seenEvery)))
+	}, `SELECT owner, archive FROM recordings JOIN archives ON archives.id = archive WHERE `+among+` AND live = 1 AND seen_ms > $2`, arg, toMs(now.Add(-silentAfter)))
 	return recorded, explain("read recordings", err)
 }
 
-// ScopeOf returns the account of a recording, a stream or an account by its id, also if that has been deleted; or ErrNotFound.
+// ScopeOf returns the account of a recording, timeline, stream or account by its id, also if that has been deleted; or ErrNotFound.
 func (s Inventory) ScopeOf(ctx context.Context, id string) (scope string, err error) {
 	err = s.db.read.QueryRowContext(ctx, `SELECT scope FROM streams WHERE id = $1 UNION ALL SELECT scope FROM deleted_streams WHERE id = $1
 		UNION ALL SELECT scope FROM accounts WHERE scope = $1 UNION ALL SELECT scope FROM deleted_accounts WHERE scope = $1
+		UNION ALL SELECT scope FROM timelines WHERE id = $1
 		UNION ALL SELECT scope FROM recordings WHERE id = $1 OR owner = $1 OR scope = $1 LIMIT 1`, id).Scan(&scope)
 	return scope, explain("find owner", err)
 }
 
 // OrderDeletion has archives delete a recording, or those that a stream or account has begun so far. target is the id of either.
 func (s Inventory) OrderDeletion(ctx context.Context, now time.Time, target, by string) (d apitypes.DeletedRecordings, err error) {
-	const matching = ` WHERE id = $1 OR owner = $1 OR scope = $1`
 	err = s.db.change(ctx, "delete recordings", func(tx *sql.Tx) error {
-		// This waits for reports in progress, so each run is either marked here or meets the order when it is reported.
-		if _, err := tx.ExecContext(ctx, `UPDATE archives SET seq = seq`); err != nil {
+		if err := beginOrder(ctx, tx, now); err != nil {
 			return err
 		}
-		if err := changeRoute(ctx, tx, now, "", ""); err != nil {
+		if err := saveOrder(ctx, tx, now, target, by); err != nil {
 			return err
 		}
-		_, err := tx.ExecContext(ctx, `INSERT INTO deletion_orders (target, at_ms, routes_rev, ordered_by) VALUES ($1, $2, (SELECT value FROM revisions WHERE name = $3), $4)
-			ON CONFLICT (target) DO UPDATE SET at_ms = excluded.at_ms, routes_rev = excluded.routes_rev, ordered_by = excluded.ordered_by`, target, toMs(now), string(routesRevision), by)
-		if err != nil {
-			return err
-		}
-		if _, err := tx.ExecContext(ctx, `UPDATE recordings SET ordered_by = $2`+matching, target, by); err != nil {
-			return err
-		}
-		return tx.QueryRowContext(ctx, `SELECT COUNT(*), COALESCE(CAST(SUM(bytes) AS BIGINT), 0) FROM recordings`+matching, target).Scan(&d.Runs, &d.Bytes)
+		d, err = markForDeletion(ctx, tx, `id = $1 OR owner = $1 OR scope = $1`, target, by)
+		return err
 	})
+	return d, err
+}
+
+// beginOrder waits for reports in progress, so each run is either marked by the order or meets it when it is reported.
+func beginOrder(ctx context.Context, tx *sql.Tx, now time.Time) error {
+	if _, err := tx.ExecContext(ctx, `UPDATE archives SET seq = seq`); err != nil {
+		return err
+	}
+	return changeRoute(ctx, tx, now, "", "")
+}
+
+// saveOrder keeps an order for the runs that archives have yet to report.
+func saveOrder(ctx context.Context, tx *sql.Tx, now time.Time, target, by string) error {
+	_, err := tx.ExecContext(ctx, `INSERT INTO deletion_orders (target, at_ms, routes_rev, ordered_by) VALUES ($1, $2, (SELECT value FROM revisions WHERE name = $3), $4)
+		ON CONFLICT (target) DO UPDATE SET at_ms = excluded.at_ms, routes_rev = excluded.routes_rev, ordered_by = excluded.ordered_by`, target, toMs(now), string(routesRevision), by)
+	return err
+}
+
+// markForDeletion marks and counts the recordings that meet a condition, whose parameter $1 is arg.
+func markForDeletion(ctx context.Context, tx *sql.Tx, where string, arg any, by string) (d apitypes.DeletedRecordings, err error) {
+	if _, err := tx.ExecContext(ctx, `UPDATE recordings SET ordered_by = $2 WHERE `+where, arg, by); err != nil {
+		return d, err
+	}
+	err = tx.QueryRowContext(ctx, `SELECT COUNT(*), COALESCE(CAST(SUM(bytes) AS BIGINT), 0) FROM recordings WHERE `+where, arg).Scan(&d.Runs, &d.Bytes)
 	return d, err
 }
 
@@ -116,7 +136,13 @@ func (s Inventory) Archives(ctx context.Context) ([]apitypes.Archive, error) {
 // ForgetArchive drops an archive and the list of its recordings. One that still runs reports them again.
 func (s Inventory) ForgetArchive(ctx context.Context, id string) error {
 	return s.db.change(ctx, "forget archive", func(tx *sql.Tx) error {
-		return changed(tx.ExecContext(ctx, `DELETE FROM archives WHERE id = $1`, id))
+		if err := changed(tx.ExecContext(ctx, `DELETE FROM archives WHERE id = $1`, id)); err != nil {
+			return err
+		}
+		if err := lockTimelines(ctx, tx); err != nil {
+			return err
+		}
+		return dropEmptyTimelines(ctx, tx, `TRUE`)
 	})
 }
 

@@ -10,6 +10,7 @@ import (
 
 	"github.com/moqmesh/moqmesh/control/internal/ownership"
 	"github.com/moqmesh/moqmesh/internal/controlapi/apitypes"
+	"github.com/moqmesh/moqmesh/internal/replay"
 	"github.com/moqmesh/moqmesh/internal/share"
 )
 
@@ -18,6 +19,8 @@ const (
 	maxArchives = 1000
 	// seenEvery is how often a report without news is saved.
 	seenEvery = time.Minute
+	// silentAfter is how long after its last saved report an archive counts as down.
+	silentAfter = 2 * seenEvery
 )
 
 // Report takes the report of an archive, and returns its orders. Repeating a report does no harm.
@@ -31,7 +34,8 @@ func (s Inventory) Report(ctx context.Context, now time.Time, archive string, r 
 	if seq < r.Seq {
 		return orders, nil
 	}
-	if orders.Seq = seq; len(r.Runs)+len(r.Gone) > 0 || r.Complete || r.Applied != applied || now.Sub(fromMs(seen)).Abs() >= seenEvery {
+	orders.Seq, orders.Timelines = seq, true
+	if len(r.Runs)+len(r.Gone) > 0 || r.Complete || r.Applied != applied || now.Sub(fromMs(seen)).Abs() >= seenEvery {
 		orders.Seq++
 		if orders.Owners, err = confirmOwners(ctx, s.db.read, now, r); err != nil {
 			return orders, explain("find owners of recordings", err)
@@ -95,11 +99,22 @@ func (s Inventory) save(ctx context.Context, tx *sql.Tx, now time.Time, archive 
 	if err != nil {
 		return err
 	}
-	gone, ids := s.db.among("id", r.Gone)
-	if _, err := tx.ExecContext(ctx, `DELETE FROM recordings WHERE `+gone+` AND archive = $2`, ids, archive); err != nil {
+	if err := lockTimelines(ctx, tx); err != nil {
 		return err
 	}
 	runs := withOwners(now, r, orders.Owners)
+	gone, err := goneRuns(ctx, tx, archive, r, runs)
+	if err != nil {
+		return err
+	}
+	timelines, err := s.timelinesOf(ctx, tx, archive, append(runIDs(runs), gone...))
+	if err != nil {
+		return err
+	}
+	among, arg := s.db.among("id", gone)
+	if _, err := tx.ExecContext(ctx, `DELETE FROM recordings WHERE `+among+` AND archive = $2`, arg, archive); err != nil {
+		return err
+	}
 	ended, err := s.justEnded(ctx, tx, r, runs)
 	if err != nil {
 		return err
@@ -111,14 +126,37 @@ func (s Inventory) save(ctx context.Context, tx *sql.Tx, now time.Time, archive 
 	if err := s.saveRuns(ctx, tx, archive, r.Epoch, runs); err != nil {
 		return err
 	}
-	if err = s.announceReady(ctx, tx, now, archive, ended); err == nil && revise {
-		err = reviseAccess(ctx, tx, now)
-	}
-	if err != nil || !r.Complete {
+	closed, err := s.saveTimelines(ctx, tx, archive, r.Now, runs, timelines)
+	if err != nil {
 		return err
 	}
-	_, err = tx.ExecContext(ctx, `DELETE FROM recordings WHERE archive = $1 AND epoch <> $2`, archive, r.Epoch)
-	return err
+	if err := s.announceReady(ctx, tx, now, archive, ended); err != nil {
+		return err
+	}
+	if r.Complete || len(r.Runs)+len(r.Gone) < apitypes.MaxReported { // otherwise the next report may have more runs of a timeline
+		if err := s.announceTimelines(ctx, tx, now, archive); err != nil {
+			return err
+		}
+	}
+	if revise || closed {
+		return reviseAccess(ctx, tx, now)
+	}
+	return nil
+}
+
+// goneRuns returns the runs that an archive no longer has: those that a report says so of, and those that a whole epoch has not
+// named. runs are those of the report.
+func goneRuns(ctx context.Context, tx *sql.Tx, archive string, r apitypes.ArchiveReport, runs []apitypes.ReportedRun) ([]string, error) {
+	if !r.Complete {
+		return r.Gone, nil
+	}
+	unnamed, err := list(ctx, tx, text, `SELECT id FROM recordings WHERE archive = $1 AND epoch <> $2`, archive, r.Epoch)
+	named := runIDs(runs)
+	slices.Sort(named)
+	return append(slices.DeleteFunc(unnamed, func(id string) bool {
+		_, found := slices.BinarySearch(named, id)
+		return found
+	}), r.Gone...), err
 }
 
 // withOwners returns the runs of a report that belong to an account, each with an owner. Those of an unknown account, such as
@@ -174,5 +212,9 @@ func (s Inventory) saveRuns(ctx context.Context, tx *sql.Tx, archive, epoch stri
 
 // targets returns the ids by which an order can name a run.
 func targets(run apitypes.ReportedRun) []string {
-	return []string{share.Account(run.Broadcast), run.Owner.ID, run.ID}
+	ids := []string{share.Account(run.Broadcast), run.Owner.ID, run.ID}
+	if len(run.Timelines) == 1 { // otherwise it has media of a show that is to stay
+		ids = append(ids, replay.TimelineID(run.Broadcast, run.Timelines[0].Name))
+	}
+	return ids
 }

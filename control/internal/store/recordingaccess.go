@@ -103,20 +103,27 @@ func (s Inventory) SetPublic(ctx context.Context, now time.Time, id string, publ
 		if err != nil {
 			return err
 		}
-		v, err := lockedStream(ctx, tx, owner)
-		if err != nil {
-			return err
-		}
-		if public && live && !v.Public {
-			return ErrStillPrivate
-		}
+		return choose(ctx, tx, now, owner, []string{id}, live, public)
+	})
+}
+
+// choose saves that some recordings or timelines of a stream are open or closed. live says that one is still being recorded.
+func choose(ctx context.Context, tx *sql.Tx, now time.Time, owner string, ids []string, live, public bool) error {
+	v, err := lockedStream(ctx, tx, owner)
+	if err != nil {
+		return err
+	}
+	if public && live && !v.Public {
+		return ErrStillPrivate
+	}
+	for _, id := range ids {
 		_, err = tx.ExecContext(ctx, `INSERT INTO recording_choices (id, stream, public, at_ms) VALUES ($1, $2, $3, $4)
 			ON CONFLICT (id) DO UPDATE SET public = excluded.public, at_ms = excluded.at_ms`, id, owner, flag(public), toMs(now))
 		if err != nil {
 			return err
 		}
-		return restrict(ctx, tx, now, v, v.Restricted || !public)
-	})
+	}
+	return restrict(ctx, tx, now, v, v.Restricted || !public)
 }
 
 // SetAllPublic opens or closes all that a stream has recorded so far, also what no archive has reported yet.
@@ -260,9 +267,10 @@ func (s Inventory) markPublic(ctx context.Context, page []apitypes.ListedRecordi
 	return err
 }
 
-// forgetChoices drops those about recordings that no archive has, when the audit trail does.
+// forgetChoices drops those about recordings and timelines that no archive has, when the audit trail does.
 func forgetChoices(ctx context.Context, tx *sql.Tx, now time.Time) error {
 	_, err := tx.ExecContext(ctx, `DELETE FROM recording_choices WHERE at_ms < $1
-		AND NOT EXISTS (SELECT 1 FROM recordings WHERE recordings.id = recording_choices.id)`, toMs(now.Add(-ChangesKeep)))
+		AND NOT EXISTS (SELECT 1 FROM recordings WHERE recordings.id = recording_choices.id)
+		AND NOT EXISTS (SELECT 1 FROM timelines WHERE timelines.id = recording_choices.id)`, toMs(now.Add(-ChangesKeep)))
 	return err
 }

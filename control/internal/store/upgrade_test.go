@@ -63,9 +63,11 @@ func wantFirst(t *testing.T, s *Store, backup []byte) {
 	t.Helper()
 	var now bytes.Buffer
 	must(t, s.Backup(t.Context(), noon, &now))
-	if diff := cmp.Diff(rows(backup), rows(now.Bytes())); diff != "" {
+	kept := slices.DeleteFunc(rows(now.Bytes()), func(row string) bool { return strings.HasPrefix(row, `{"table":"timeline`) })
+	if diff := cmp.Diff(rows(backup), kept); diff != "" {
 		t.Errorf("the store of the first schema (-had +has):\n%s", diff)
 	}
+	wantTimelinePerRun(t, s)
 	var stream, ticket string
 	var seen int64
 	must(t, s.read.QueryRow(`SELECT stream, ticket, seen_ms FROM waiting`).Scan(&stream, &ticket, &seen))
@@ -78,6 +80,18 @@ func wantFirst(t *testing.T, s *Store, backup []byte) {
 		t.Errorf("who waited before: %s, want 1", got)
 	}
 	counted(t, s)
+}
+
+// wantTimelinePerRun checks the rows that the migration to timelines has added.
+func wantTimelinePerRun(t *testing.T, s *Store) {
+	t.Helper()
+	ids, err := list(t.Context(), s.read, text, `SELECT DISTINCT id FROM recordings`)
+	must(t, err)
+	for _, id := range ids {
+		if v, _, err := s.Inventory().Timeline(t.Context(), noon, "tl_"+id[len("rc_"):]); err != nil || v.Runs != 1 {
+			t.Errorf("the timeline of %s: %+v, %v", id, v, err)
+		}
+	}
 }
 
 // counted: the kept counts are what there is.

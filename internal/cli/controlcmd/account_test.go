@@ -98,6 +98,8 @@ func TestAccounts(t *testing.T) {
 		{"stream|kick|demo/cam", cli.ExitOK, ""},
 		{"recording|close|demo/cam", cli.ExitOK, ""},
 		{"recording|open|rc_missing", cli.ExitNotFound, ""},
+		{"timeline|show|tl_missing", cli.ExitNotFound, ""},
+		{"timeline|close|tl_missing", cli.ExitNotFound, ""},
 		{"account|change|Example TV|--max-broadcasts|3|--max-publish-bitrate|20 Mbit/s", cli.ExitOK, ""},
 		{"account|show|Example TV", cli.ExitOK, "up to 20Mbps"},
 		{"stream|keys|demo/cam", cli.ExitOK, "camera 1"},
@@ -160,4 +162,4 @@ func TestCommandsNeedTheirRole(t *testing.T) {
 	}
 }
 
-var commands = []cli.Command{Fleet, WhatIf, Account, Stream, Webhook, Apply, Audit, Recording}
+var commands = []cli.Command{Fleet, WhatIf, Account, Stream, Webhook, Apply, Audit, Timeline, Recording}

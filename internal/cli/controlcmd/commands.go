@@ -14,5 +14,6 @@ var (
 	Webhook   = cli.Command{Name: "webhook", Summary: "manage the webhooks of accounts", Main: webhookMain}
 	Apply     = cli.Command{Name: "apply", Summary: "create and update accounts and streams from a file", Main: applyMain}
 	Audit     = cli.Command{Name: "audit", Summary: "show who changed what at a control API", Main: auditMain}
+	Timeline  = cli.Command{Name: "timeline", Summary: "list, clip and delete the recorded shows of accounts, through the control API", Main: timelineMain}
 	Recording = cli.Command{Name: "recording", Summary: "list and delete the recordings of accounts, through the control API", Main: recordingMain}
 )

@@ -34,7 +34,20 @@ func recordingMain(ctx context.Context, args []string, std cli.Streams) int {
 const ownKey = "An account can give its own key in place of an operator's.\n"
 
 func recordingListMain(ctx context.Context, args []string, std cli.Streams) int {
-	c := newStreamCommand("moqmesh recording list", "", "Lists the recordings that archives have reported to the control API. An operator names\nan account or a stream; a deleted one by its id.\n"+ownKey)
+	const about = "Lists the runs that archives have reported to the control API; \"moqmesh timeline\" lists\nwhole shows. An operator names an account or a stream; a deleted one by its id.\n"
+	return listOfOwner(ctx, "moqmesh recording list", about, args, std, func(c *streamCommand, api *controlapi.Client, scope, stream string) error {
+		all, err := api.Recordings(ctx, scope, stream)
+		if err != nil || c.json {
+			return c.print(std.Out, map[string]any{"recordings": all}, err)
+		}
+		return printListed(std.Out, all)
+	})
+}
+
+// listOfOwner runs a command that lists what an account or a stream has recorded. list gets the id of one, or neither for the
+// account of the key.
+func listOfOwner(ctx context.Context, name, about string, args []string, std cli.Streams, list func(c *streamCommand, api *controlapi.Client, scope, stream string) error) int {
+	c := newStreamCommand(name, "", about+ownKey)
 	c.withJSON()
 	stream := c.flags.String("stream", "", "only those of this `STREAM`: its id (st_…) or its namespace")
 	return c.run(args, std, 0, func(api *controlapi.Client, _ []string) (err error) {
@@ -50,11 +63,7 @@ func recordingListMain(ctx context.Context, args []string, std cli.Streams) int 
 		if err != nil {
 			return err
 		}
-		all, err := api.Recordings(ctx, scope, id)
-		if err != nil || c.json {
-			return c.print(std.Out, map[string]any{"recordings": all}, err)
-		}
-		return printListed(std.Out, all)
+		return list(c, api, scope, id)
 	})
 }
 
@@ -78,11 +87,18 @@ func printListed(out io.Writer, all []apitypes.ListedRecording) error {
 }
 
 func recordingClipMain(ctx context.Context, args []string, std cli.Streams) int {
-	c := newCall("moqmesh recording clip", "RECORDING", "Prints the address of a recording (rc_…) as an MP4 file. It works for an hour, and only\nbetween --from and --to. \"moqmesh fleet kick\" withdraws it, by the token_id that --json prints.\n"+ownKey).withJSON()
+	return printClip(ctx, "moqmesh recording clip", "RECORDING", "a recording (rc_…)", (*controlapi.Client).Clip, args, std)
+}
+
+// clipCall asks the API for a clip of a recording or a timeline.
+type clipCall func(*controlapi.Client, context.Context, string, controlapi.Fields) (apitypes.Clip, []byte, error)
+
+func printClip(ctx context.Context, name, argument, what string, clip clipCall, args []string, std cli.Streams) int {
+	c := newCall(name, argument, "Prints the address of "+what+" as an MP4 file. It works for an hour, and only\nbetween --from and --to. \"moqmesh fleet kick\" withdraws it, by the token_id that --json prints.\n"+ownKey).withJSON()
 	from := c.flags.String("from", "", "`POSITION` of the start, such as 1m30s, or -5m from the end")
 	to := c.flags.String("to", "", "`POSITION` of the end")
 	return c.run(args, std, 1, func(api *controlapi.Client, rest []string) error {
-		v, doc, err := api.Clip(ctx, rest[0], controlapi.Fields{"from": *from, "to": *to})
+		v, doc, err := clip(api, ctx, rest[0], controlapi.Fields{"from": *from, "to": *to})
 		if err != nil || c.json {
 			return c.dump(std.Out, doc, err)
 		}

@@ -35,6 +35,8 @@ type ReportedRun struct {
 	RunSummary
 	Started time.Time `json:"started" doc:"by the archive's clock"`
 	Owner   RunOwner  `json:"owner"`
+	// Timelines is nil in the reports of 0.4.0, and empty for a run that has yet to join one.
+	Timelines []TimelinePart `json:"timelines,omitzero" required:"false" maxItems:"100" doc:"its part in each timeline; absent = the archive reports none"`
 
 	_ struct{} `additionalProperties:"true"`
 }
@@ -51,6 +53,8 @@ type ArchiveOrders struct {
 	Seq    int64               `json:"seq" doc:"for the next report; 0 = the store lacks earlier ones, so begin a new epoch"`
 	Owners map[string]RunOwner `json:"owners,omitempty" doc:"confirmed owners, by id of the recording"`
 	Delete map[string]string   `json:"delete,omitempty" doc:"recordings to delete, each with who ordered it"`
+
+	Timelines bool `json:"timelines,omitempty" doc:"the API keeps the timelines of runs; 0.4.0 ignores them"`
 }
 
 // ListedRecording is a recording as its account sees it.

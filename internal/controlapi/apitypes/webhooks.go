@@ -43,6 +43,7 @@ const (
 	LimitReached   = "limit.reached"
 	WebhookTest    = "webhook.test"
 
+	TimelineReady    = "timeline.ready"
 	RecordingReady   = "recording.ready"
 	RecordingMissing = "recording.missing"
 	RecordingResumed = "recording.resumed"
@@ -57,6 +58,7 @@ type Event struct {
 	PreviousEncoder string           `json:"previous_encoder,omitempty"`
 	Limit           *LimitUse        `json:"limit,omitempty"`
 	Recording       *ListedRecording `json:"recording,omitempty"`
+	Timeline        *Timeline        `json:"timeline,omitempty"`
 }
 
 // LimitUse is how much of a limit an account uses.

@@ -35,7 +35,10 @@ func TestRangeSurvivesItsSegment(t *testing.T) {
 			}
 		}
 	}
-	for _, segment := range []string{"r.hang", "*", "r.s1.s2.hang", "r.x1..clip", "r.s-1..clip", "r.s..clip", "r.s9000000000000000000..clip"} {
+	if id, got, ok := ParseTimelineSegment(Range{}.TimelineSegment("t")); !ok || id != "t" || got != (Range{}) {
+		t.Errorf("a whole timeline: %q, %+v, %t", id, got, ok)
+	}
+	for _, segment := range []string{"r...timeline", "...clip", "r.hang", "*", "r.s1.s2.hang", "r.x1..clip", "r.s-1..clip", "r.s..clip", "r.s9000000000000000000..clip"} {
 		if _, got, ok := ParseSegment(segment); ok {
 			t.Errorf("%q: %+v", segment, got)
 		}

@@ -6,7 +6,7 @@ import (
 	"time"
 )
 
-// Range is the part of a run that the token of a clip opens. Either end may be unset.
+// Range is the part of a run or timeline that the token of a clip opens. Either end may be unset.
 type Range struct{ From, To Position }
 
 // Reversed reports whether the range is empty in every recording. Ends of different kinds can be compared only in a given one.
@@ -23,19 +23,33 @@ func (r Range) Reversed() bool {
 	}
 }
 
-// rangeSuffix ends the segment that stands for a range.
-const rangeSuffix = "clip"
+// runSuffix and timelineSuffix end the segments that stand for a range of a run, and of a timeline.
+const runSuffix, timelineSuffix = "clip", "timeline"
 
 // Segment returns what a token grants below a broadcast's ".rewind" in place of the run's replay: RUN.FROM.TO.clip. Nothing is
 // published there, so a server that does not know ranges gives the token nothing.
-func (r Range) Segment(run string) string {
-	return strings.Join([]string{run, r.From.encode(), r.To.encode(), rangeSuffix}, ".")
+func (r Range) Segment(run string) string { return r.segment(run, runSuffix) }
+
+// TimelineSegment is Segment for a range of a timeline, which may be all of it: ID.FROM.TO.timeline.
+func (r Range) TimelineSegment(id string) string { return r.segment(id, timelineSuffix) }
+
+func (r Range) segment(id, suffix string) string {
+	return strings.Join([]string{id, r.From.encode(), r.To.encode(), suffix}, ".")
 }
 
 // ParseSegment undoes [Range.Segment]. ok is false for any other text.
 func ParseSegment(segment string) (run string, r Range, ok bool) {
+	return parseSegment(segment, runSuffix)
+}
+
+// ParseTimelineSegment undoes [Range.TimelineSegment]. ok is false for any other text.
+func ParseTimelineSegment(segment string) (id string, r Range, ok bool) {
+	return parseSegment(segment, timelineSuffix)
+}
+
+func parseSegment(segment, suffix string) (id string, r Range, ok bool) {
 	parts := strings.Split(segment, ".")
-	if len(parts) != 4 || parts[3] != rangeSuffix {
+	if len(parts) != 4 || parts[0] == "" || parts[3] != suffix {
 		return "", r, false
 	}
 	from, validFrom := decode(parts[1])

@@ -38,13 +38,37 @@ func (g *Gate) checkQuota(grant auth.Grant) error {
 // Range returns the part of a run that a token opens, if it is that of a clip with a range. Otherwise ok is false, and the error
 // is nil: [Gate.Recordings] decides about the token then.
 func (g *Gate) Range(ctx context.Context, jwt, broadcast, run string) (grant auth.Grant, span position.Range, ok bool, err error) {
-	grant, err = g.authorize(ctx, jwt, replay.Prefix(broadcast), auth.Subscriber)
-	if err != nil || !tokenid.IsClip(grant.TokenID) || len(grant.Subscribe) != 1 {
-		return auth.Grant{}, span, false, nil
-	}
-	granted, span, ok := position.ParseSegment(grant.Subscribe[0].String())
+	grant, segment := g.clipSegment(ctx, jwt, broadcast)
+	granted, span, ok := position.ParseSegment(segment)
 	if !ok || granted != run {
 		return auth.Grant{}, span, false, nil
 	}
 	return grant, span, true, g.checkQuota(grant)
+}
+
+// TimelineGrant is what the token of a timeline's clip opens: a range of that timeline, and nothing else of the broadcast.
+type TimelineGrant struct {
+	auth.Grant
+	ID    string // the archive's own; "" = the token is of another kind
+	Range position.Range
+}
+
+// Timeline returns what a token opens of a broadcast, if it is that of a timeline's clip. Otherwise the result is zero, and the
+// error is nil. The caller has to check that what it serves belongs to the timeline.
+func (g *Gate) Timeline(ctx context.Context, jwt, broadcast string) (TimelineGrant, error) {
+	grant, segment := g.clipSegment(ctx, jwt, broadcast)
+	id, span, ok := position.ParseTimelineSegment(segment)
+	if !ok {
+		return TimelineGrant{}, nil
+	}
+	return TimelineGrant{grant, id, span}, g.checkQuota(grant)
+}
+
+// clipSegment returns the one name that the token of a clip grants among the replays of a broadcast; "" = it is no such token.
+func (g *Gate) clipSegment(ctx context.Context, jwt, broadcast string) (auth.Grant, string) {
+	grant, err := g.authorize(ctx, jwt, replay.Prefix(broadcast), auth.Subscriber)
+	if err != nil || !tokenid.IsClip(grant.TokenID) || len(grant.Subscribe) != 1 {
+		return auth.Grant{}, ""
+	}
+	return grant, grant.Subscribe[0].String()
 }

@@ -1,0 +1,92 @@
+package control
+
+import (
+	"context"
+
+	"github.com/moqmesh/moqmesh/control/internal/params"
+	"github.com/moqmesh/moqmesh/control/internal/shows"
+	"github.com/moqmesh/moqmesh/control/internal/store"
+	"github.com/moqmesh/moqmesh/internal/controlapi/apitypes"
+)
+
+// This file has the calls for timelines, the recordings of whole shows. Those for single runs are in recordings.go.
+
+type timelineFilter struct {
+	Scope  string `query:"scope" maxLength:"200" doc:"account to ask about, for operators; it may have been deleted"`
+	Stream string `query:"stream" maxLength:"200" doc:"only those of this stream, which may have been deleted"`
+	params.Paging
+}
+
+type timelineList struct{ Body apitypes.TimelinePage }
+
+func (s recordingAPI) listTimelines(ctx context.Context, in *timelineFilter) (*timelineList, error) {
+	scope, err := s.listedScope(ctx, in.Scope, "st_", in.Stream)
+	if err != nil {
+		return nil, err
+	}
+	page, err := s.store.Inventory().Timelines(ctx, now(), scope, in.Stream, in.After, in.Size())
+	return &timelineList{page}, err
+}
+
+type timelinePath struct {
+	ID string `path:"id" maxLength:"200" doc:"tl_…"`
+}
+
+type oneTimeline struct{ Body apitypes.Timeline }
+
+func (s recordingAPI) timeline(ctx context.Context, in *timelinePath) (*oneTimeline, error) {
+	if _, err := s.ownScope(ctx, "tl_", in.ID); err != nil {
+		return nil, err
+	}
+	t, _, err := s.store.Inventory().Timeline(ctx, now(), in.ID)
+	return &oneTimeline{t}, err
+}
+
+type timelineClipRequest struct {
+	ID   string    `path:"id" maxLength:"200" doc:"tl_…"`
+	Body *clipBody // the whole body is optional
+}
+
+func (s recordingAPI) timelineClip(ctx context.Context, in *timelineClipRequest) (*oneClip, error) {
+	scope, err := s.ownScope(ctx, "tl_", in.ID)
+	if err != nil {
+		return nil, err
+	}
+	t, copies, err := s.store.Inventory().Timeline(ctx, now(), in.ID)
+	if err != nil {
+		return nil, err
+	}
+	if t.Deleting {
+		return nil, store.ErrNotFound
+	}
+	about(ctx, "timelines", in.ID)
+	source := clipSource{scope: scope, stream: t.Stream, broadcast: t.Broadcast, end: now(), growing: t.State != apitypes.TimelineEnded}
+	if t.State == apitypes.TimelineWaiting {
+		source.end = t.Last
+	}
+	chosen := s.reachable(copies)
+	source.archives, source.timeline = []string{chosen.Archive}, chosen.Name
+	if chosen.Name == "" {
+		source.run = chosen.Run
+	}
+	return s.issueClip(ctx, source, in.Body)
+}
+
+// reachable returns a part of the best copy whose archive has an address; if none has, of the best copy.
+func (s recordingAPI) reachable(copies []shows.Copy) shows.Part {
+	directory := s.addresses.directory()
+	for _, c := range copies {
+		if directory.Clip([]string{c[0].Archive}, c[0].Broadcast) != "" {
+			return c[0]
+		}
+	}
+	return copies[0][0]
+}
+
+func (s recordingAPI) changeTimeline(ctx context.Context, in *accessChange) (*struct{}, error) {
+	return nil, s.setPublic(ctx, "tl_", in, s.store.Inventory().SetTimelinePublic)
+}
+
+func (s recordingAPI) removeTimeline(ctx context.Context, in *timelinePath) (*deletionOrdered, error) {
+	return s.orderDeletion(ctx, "tl_", in.ID)
+}
