@@ -42,6 +42,7 @@ var excesses = []excess{
 	{"HLS requests", crowdFront, "too many connections", "front", "moqmesh_front_evicted_connections_total", "front", "connections"},
 	{"clips", stallClips, "this account has its share", "archive", "moqmesh_archive_clip_failures_total", "archive", "memory"},
 	{"transcoding", fillTranscoder, "evicted", "transcode", "moqmesh_transcode_evictions_total", "transcode", "broadcasts"},
+	{"thumbnails", crowdThumbnails, "this account has its share", "transcode", `moqmesh_transcode_thumbnail_refusals_total{reason="busy"}`, "transcode", "thumbnails"},
 	{"API calls", floodAPI, "too many", "control", "moqmesh_control_calls_limited_total", "", ""},
 }
 
@@ -63,7 +64,7 @@ func TestNoisyNeighbours(t *testing.T) {
 }
 
 func runNeighbours(t *testing.T, seed uint64, low, high clip) {
-	s := startServer(t, "transcode.limits.broadcasts = 2") // the default depends on the number of cores
+	s := startServer(t, "transcode.limits.broadcasts = 2\n"+thumbnailSettings) // the default depends on the number of cores
 	calm := startShow(t, s.addAccount(t, "calm"), "show", low)
 	loud := startShow(t, s.addAccount(t, "loud"), "show", high)
 	accounts := make([]*account, len(excesses))
@@ -130,6 +131,9 @@ func (r *round) run(t *testing.T, e excess) {
 	before := s.metric(t, e.part, e.counter)
 	e.start(t, r)
 	testproc.EventuallyWithin(t, refusalTimeout, fmt.Sprintf("the account is told %q", e.told), func() error { return r.heard(e.told) })
+	if e.part == "transcode" { // other loads take all of the CPU, which ffmpeg yields to them
+		r.calm.expectThumbnail(t)
+	}
 	r.expectRoomForNewcomers(t)
 	if after := s.metric(t, e.part, e.counter); after <= before {
 		t.Errorf("%s stays at %v", e.counter, after)
