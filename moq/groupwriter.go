@@ -229,6 +229,13 @@ func (w *GroupWriter) finish() error {
 	return nil
 }
 
+// Rewind prepares a writer of frames for another copy of its group, from frame 0. It then skips what the group has.
+func (w *GroupWriter) Rewind() {
+	w.g.track.mu.Lock()
+	defer w.g.track.mu.Unlock()
+	w.at, w.left = -w.g.first, 0
+}
+
 // Abort ends the group with an error. It can be requested again. If another feed can deliver the
 // group, it continues from there.
 func (w *GroupWriter) Abort(err error) { w.leave(err, false) }

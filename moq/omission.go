@@ -5,21 +5,26 @@ import (
 	"slices"
 )
 
-// A reader of objects must learn of a subgroup that it never gets, because MoQ Transport allows gaps in all ids. So a
-// track remembers which subgroups it has refused or removed, and each subscription collects those that it has missed.
+// A viewer on MoQ Transport must learn of a group or subgroup that it never gets, because both protocols allow gaps in
+// their numbers. So a track remembers what it has refused or removed, and each subscription collects what it has missed.
 
-// maxOmissions is how many groups with a missed subgroup are remembered. Earlier ones are then reported by later ones.
+// maxOmissions is how many groups with a loss are remembered. Earlier ones are then reported by later ones.
 const maxOmissions = 64
 
-// omission is the last subgroup of a group that is no longer among the arrivals.
+// omission is a group of frames, or the last subgroup of a group, that is no longer among the arrivals.
 type omission struct {
 	Subgroup
+	whole             bool // it is a group of frames, so Subgroup means nothing
 	sequence, arrival uint64
 	err               error
 }
 
-func omissionOf(sub *Group, err error) omission {
-	return omission{Subgroup: sub.sub.Subgroup, sequence: sub.Sequence, arrival: sub.arrival, err: err}
+func omissionOf(g *Group, err error) omission {
+	o := omission{whole: g.sub == nil, sequence: g.Sequence, arrival: g.arrival, err: err}
+	if !o.whole {
+		o.Subgroup = g.sub.Subgroup
+	}
+	return o
 }
 
 // appendOmission adds o to a list that has each group once, and drops the oldest if it is full.
@@ -33,12 +38,14 @@ func appendOmission(list []omission, o omission) []omission {
 	return append(list, o)
 }
 
-// subgroup returns a subgroup without objects that has ended with the error.
-func (o omission) subgroup(t *Track) *Group {
-	h := Subgroup{ID: o.ID, Priority: o.Priority, Partial: true}
-	sub := &Group{Sequence: o.sequence, track: t, sub: &subgroup{Subgroup: h, set: new(objectSet)}}
-	sub.endLocked(o.err)
-	return sub
+// group returns an empty group or subgroup that has ended with the error.
+func (o omission) group(t *Track) *Group {
+	g := &Group{Sequence: o.sequence, track: t}
+	if !o.whole {
+		g.sub = &subgroup{Subgroup: Subgroup{ID: o.ID, Priority: o.Priority, Partial: true}, set: new(objectSet)}
+	}
+	g.endLocked(o.err)
+	return g
 }
 
 // Omit records that a subgroup has ended with err before any of its objects was stored.
@@ -48,9 +55,24 @@ func (w *TrackWriter) Omit(sequence uint64, h Subgroup, err error) {
 	w.t.omitLocked(w.feed, sequence, h, err)
 }
 
+// OmitGroup records that the source has had a group of frames, and does not deliver it because of err. It does nothing
+// if the group has arrived.
+func (w *TrackWriter) OmitGroup(sequence uint64, err error) {
+	t := w.t
+	t.mu.Lock()
+	defer t.mu.Unlock()
+	removed := slices.ContainsFunc(t.omissions, func(o omission) bool { return o.sequence == sequence })
+	if t.reliesOnLocked(w.feed) && t.findLocked(sequence) == nil && !removed {
+		t.announceLocked(omission{whole: true, sequence: sequence, err: err})
+	}
+}
+
+// reliesOnLocked reports whether the readers lose what f fails to bring.
+func (t *Track) reliesOnLocked(f *feed) bool { return t.err == nil && f.live() && !t.feeds.besides(f) }
+
 // omitLocked tells the readers of a subgroup that f has failed to bring, unless they get it anyway.
 func (t *Track) omitLocked(f *feed, sequence uint64, h Subgroup, err error) {
-	if t.err != nil || !f.live() || t.feeds.besides(f) {
+	if !t.reliesOnLocked(f) {
 		return
 	}
 	if g := t.findLocked(sequence); g != nil && g.set != nil {
@@ -59,19 +81,28 @@ func (t *Track) omitLocked(f *feed, sequence uint64, h Subgroup, err error) {
 		}
 		g.set.damaged = true
 	}
-	// It arrives and is removed at once, so subscriptions miss it like one that has expired.
-	sub := omission{Subgroup: h, sequence: sequence, err: err}.subgroup(t)
-	t.arriveLocked(sub)
+	t.announceLocked(omission{Subgroup: h, sequence: sequence, err: err})
+}
+
+// announceLocked makes something arrive and removes it at once, so subscriptions miss it as if it had expired.
+func (t *Track) announceLocked(o omission) {
+	g := o.group(t)
+	t.arriveLocked(g)
 	t.arrivals = cut(t.arrivals, len(t.arrivals)-1)
-	t.omissions = appendOmission(t.omissions, omissionOf(sub, err))
+	t.omissions = appendOmission(t.omissions, omissionOf(g, o.err))
 	t.notifyLocked()
 }
 
-// missRemovedLocked collects the subgroups that were removed from the cursor up to arrival n.
-func (s *Subscription) missRemovedLocked(n uint64) {
-	if !s.objects {
-		return
+// noteRemovedLocked remembers a group of frames for the readers that have not come to it. Most tracks have no reader
+// who asks, and need no memory for that.
+func (t *Track) noteRemovedLocked(g *Group, err error) {
+	if t.reporters > 0 && g.set == nil {
+		t.omissions = appendOmission(t.omissions, omissionOf(g, err))
 	}
+}
+
+// missRemovedLocked collects what was removed from the cursor up to arrival n.
+func (s *Subscription) missRemovedLocked(n uint64) {
 	for _, o := range s.t.omissions {
 		if s.next <= o.arrival && o.arrival < n {
 			s.missLocked(o)
@@ -79,14 +110,18 @@ func (s *Subscription) missRemovedLocked(n uint64) {
 	}
 }
 
-// missExpiredLocked collects a subgroup that Next has come to too late. A relay may still get one that was promised.
+// missExpiredLocked collects a group or subgroup that Next has come to too late. A relay that has not stated its age
+// may still get one that was promised.
 func (s *Subscription) missExpiredLocked(g *Group) {
-	if g.sub != nil && (s.viewer || newest(s.promised) != g) {
+	if !s.awaitsAgeLocked() || newest(s.promised) != g {
 		s.missLocked(omissionOf(g, cmp.Or(g.failureLocked(), ErrExpired)))
 	}
 }
 
-// missLocked collects a subgroup that the reader wants, unless it is older than the subscription.
+// awaitsAgeLocked reports whether the reader is a relay that may be about to raise its age, see notePromisedLocked.
+func (s *Subscription) awaitsAgeLocked() bool { return !s.viewer && s.opts.MaxAge == 0 }
+
+// missLocked collects a loss that the reader wants, unless it is older than the subscription.
 func (s *Subscription) missLocked(o omission) {
 	wanted := o.sequence >= s.floorLocked() && (!s.opts.End.Set || o.sequence <= s.opts.End.V)
 	if wanted && o.arrival >= s.joined {
@@ -94,18 +129,20 @@ func (s *Subscription) missLocked(o omission) {
 	}
 }
 
-// miss collects a subgroup, unless its group has just been reported. The caller holds s.mu.
+// miss collects a loss of a kind that the reader asks about, unless its group has just been reported. The caller holds
+// s.mu.
 func (s *Subscription) miss(o omission) {
-	if s.lastMissed != (Limit{Set: true, V: o.sequence}) {
+	asked := s.objects
+	if o.whole {
+		asked = s.reportsGroups
+	}
+	if asked && s.lastMissed != (Limit{Set: true, V: o.sequence}) {
 		s.missed = appendOmission(s.missed, o)
 	}
 }
 
-// Miss makes NextMissed return the subgroup of r, which the reader has given up. It ignores whole groups.
+// Miss makes NextMissed return the group or subgroup of r, which the reader has given up.
 func (s *Subscription) Miss(r *GroupReader, err error) {
-	if r.g.sub == nil {
-		return
-	}
 	s.mu.Lock()
 	defer s.mu.Unlock()
 	s.miss(omissionOf(r.g, err))
@@ -118,8 +155,9 @@ func (s *Subscription) HasMissed() bool {
 	return len(s.missed) > 0
 }
 
-// NextMissed returns a subgroup that Next has left out because of a limit or because it had expired. The cursor has no
-// objects, and its Err is the reason. One subgroup stands for all that its group has lost at that time.
+// NextMissed returns a subgroup that Next has left out because of a limit or because it had expired, or with
+// [SubscribeOptions.ReportGroups] also a group of frames. The cursor is empty, and its Err is the reason. One subgroup
+// stands for all that its group has lost at that time.
 func (s *Subscription) NextMissed() (r GroupReader, ok bool) {
 	s.mu.Lock()
 	defer s.mu.Unlock()
@@ -129,5 +167,5 @@ func (s *Subscription) NextMissed() (r GroupReader, ok bool) {
 	o := s.missed[0]
 	s.missed = slices.Delete(s.missed, 0, 1)
 	s.lastMissed = Limit{Set: true, V: o.sequence}
-	return GroupReader{g: o.subgroup(s.t)}, true
+	return GroupReader{g: o.group(s.t)}, true
 }

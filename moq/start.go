@@ -1,6 +1,7 @@
 package moq
 
 import (
+	"cmp"
 	"context"
 	"math"
 )
@@ -222,11 +223,13 @@ func (s *Subscription) mayPromiseLocked(g *Group) bool {
 	return s.earlyLocked(g)
 }
 
-// returnPromisedLocked parks those groups, so that they are judged again.
+// returnPromisedLocked parks those groups, so that they are judged again. The reader misses those that are too old.
 func (s *Subscription) returnPromisedLocked() {
 	for _, g := range s.promised {
 		if g.err == nil && !s.staleLocked(g) {
 			s.parked = append(s.parked, g)
+		} else if g.Sequence > s.lowest {
+			s.missLocked(omissionOf(g, cmp.Or(g.err, ErrExpired)))
 		}
 	}
 	s.promised = nil

@@ -43,6 +43,8 @@ type SubscribeOptions struct {
 	// Objects: of a group that arrives as objects, Next returns each subgroup and NextDatagram each datagram, in place of the
 	// merged frames. Start.Frame and EndFrame are then object ids. Update does not change it.
 	Objects bool
+	// ReportGroups: NextMissed also returns groups of frames. Update does not change it.
+	ReportGroups bool
 	// Relay is set by another relay that wants only the publishers at one relay of a shared namespace, to that hop id.
 	// It may get the objects of others too.
 	Relay uint64
@@ -55,6 +57,8 @@ type Subscription struct {
 	viewer  bool // it is not relayed
 	objects bool // see SubscribeOptions
 	batch   *batch
+
+	reportsGroups bool // see SubscribeOptions
 
 	// The newest frame when the reader subscribed; valid if met.
 	group uint64
@@ -103,6 +107,10 @@ func (s *Subscription) unlock() {
 // subscribeLocked adds a reader.
 func (t *Track) subscribeLocked(opts SubscribeOptions, wake func()) *Subscription {
 	s := &Subscription{t: t, wake: wake, viewer: !opts.Relayed, objects: opts.Objects, opts: opts, datagramsSeen: t.datagrams.count, lowest: math.MaxUint64, joined: t.arrived}
+	s.reportsGroups = opts.ReportGroups
+	if s.reportsGroups {
+		t.reporters++
+	}
 	s.seekLocked()
 	if edge := t.edgeLocked(); edge != nil && !t.unread {
 		s.group, s.frame, s.met = edge.Sequence, edge.largestLocked(s.objects), true
@@ -178,6 +186,9 @@ func (s *Subscription) detach() bool {
 	s.closed = true
 	t.audienceOf(s).remove(s)
 	t.countOptionsLocked(s.opts, -1)
+	if s.reportsGroups {
+		t.reporters--
+	}
 	s.parked = nil
 	t.holders--
 	t.updateDemandLocked()

@@ -56,6 +56,7 @@ type Track struct {
 
 	properties *TrackProperties // nil for a track of plain frames
 	omissions  []omission       // see omission.go
+	reporters  int              // readers with SubscribeOptions.ReportGroups
 	endReason  string           // see EndReason
 	request    groupRequest
 	reported   largestObject
@@ -255,6 +256,7 @@ func (t *Track) removeLocked(g *Group, err error) {
 		}
 	} else {
 		t.unlistLocked(g)
+		t.noteRemovedLocked(g, err)
 	}
 	for _, f := range g.writers {
 		f.open--

@@ -86,6 +86,9 @@ func (s *sendStream) headerSent() {
 	s.head = nil
 }
 
+// KeepWritten makes a reset deliver what has been written so far, if the peer supports RESET_STREAM_AT.
+func (s *sendStream) KeepWritten() { s.s.SetReliableBoundary() }
+
 func (s *sendStream) TryWrite(p []byte) error {
 	if len(s.head) > 0 {
 		if err := s.s.TryWriteAll(s.head); err != nil {

@@ -119,19 +119,12 @@ func TestLongBurstWaitsForTheTimeout(t *testing.T) {
 
 func TestBurstFromMoqLiteDoesNotTimeOut(t *testing.T) {
 	throughRelays(t, func(t *testing.T, c *chain) {
-		publisher := newSide(t, 99)
-		b := moq.NewBroadcast(publisher.origin.Cache(), nil)
-		w, err := b.Create(cameraTrack.Name, moq.TrackInfo{MaxAge: 30 * time.Second, Timescale: 1})
-		check(t, err)
-		publisher.origin.Publish(camera, b)
-		c.link(publisher, c.relays[0], defaultLink)
+		w, _ := c.publishFrames(30 * time.Second)
 		viewer := c.view(moqt.Draft22, moqt.Params{DeliveryTimeout: moqt.Some(2 * time.Second)})
-		sent := []uint64{0} // until the relay knows the start, it asks the publisher only for the newest group
-		check(t, w.WriteGroup(0, moq.Frame{}))
-		pass(2 * time.Second)
 		c.narrowLast()
-		for group := uint64(1); group < 20; group++ {
-			check(t, w.WriteGroup(group, moq.Frame{Timestamp: group, Payload: make([]byte, 5000)}))
+		var sent []uint64
+		for group := range uint64(20) {
+			check(t, w.WriteGroup(group, moq.Frame{Timestamp: 1000 * group, Payload: make([]byte, 5000)}))
 			sent = append(sent, group)
 			pass(time.Millisecond)
 		}

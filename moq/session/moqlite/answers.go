@@ -18,6 +18,9 @@ func (c *pull) readAnswers() error {
 	ended := c.s.v < lite.V05
 	var buf []byte
 	for {
+		if err := c.readSkipped(r); err != nil {
+			return err
+		}
 		if c.s.routesTracks() {
 			reason, err := readEndReason(r)
 			if err != nil {
@@ -103,9 +106,7 @@ func (c *pull) answered(kind lite.SubscribeAnswer, body []byte) error {
 		if err != nil {
 			return err
 		}
-		if m.Last >= m.First {
-			c.in.Count(m.Last - m.First + 1)
-		}
+		c.dropped(m)
 	}
 	return nil
 }

@@ -68,7 +68,10 @@ func (in *ingest) copyGroup(sub *pull, h lite.GroupHeader) (cut bool, err error)
 		return false, err
 	}
 	in.s.peer.Counters().Ingress.Groups.Add(1)
-	if err = in.frames(w, in.s.v); err == nil {
+	if err = in.frames(w, in.s.v); err != nil {
+		err = sub.opening.resume(w, err)
+	}
+	if err == nil {
 		return false, nil
 	}
 	return in.s.breakOff(w, err), err

@@ -28,6 +28,7 @@ type pull struct {
 
 	broadcast string            // as the peer names it
 	watchdog  *ingress.Watchdog // of the broadcast; nil: none
+	opening   *opening          // nil unless it asks for the newest group with an age of 0
 	waited    func()            // ends the wait for an answer; can be called again
 
 	mu      sync.Mutex  // guards what follows
@@ -61,6 +62,9 @@ func (u *upstream) subscribe(ctx context.Context, w *moq.TrackWriter, want moq.D
 	defer c.waited()
 	w.Track().SetClock(ingress.Clock{}) // for the delivery timeouts of viewers on MoQ Transport
 	w.AwaitStart(u.s.v >= lite.V05)
+	if u.s.v >= lite.V06 && want.Start.NoEarlier {
+		defer c.open(ctx, u)()
+	}
 	c.id = u.s.register(c)
 	defer u.s.unregister(c)
 	kind := lite.StreamSubscribe
@@ -112,6 +116,7 @@ func (u *upstream) subscribe(ctx context.Context, w *moq.TrackWriter, want moq.D
 		if said, err = c.sendUpdate(said, next); err != nil {
 			return false, err
 		}
+		c.opening.asked(said.MaxAge)
 		requestDue, err := c.requestGroup()
 		if err != nil {
 			return false, err
@@ -160,20 +165,25 @@ func (c *pull) sendUpdate(said lite.Preferences, next moq.Demand) (lite.Preferen
 }
 
 // preferences encodes a demand. From 06 on there is no value for the newest group: the peer starts
-// there if no other group is recent enough.
+// there if no other group is recent enough. See [opening] for what that costs.
 func (c *pull) preferences(d moq.Demand) lite.Preferences {
 	p := c.s.preferences(d)
 	if c.s.v < lite.V06 || !d.Start.NoEarlier {
 		return p
 	}
-	c.mu.Lock()
-	defer c.mu.Unlock()
-	if c.started {
-		p.GroupStart = lite.Some(c.from)
+	if from, started := c.start(); started {
+		p.GroupStart = lite.Some(from)
 	} else {
 		p.MaxAge = 0
 	}
 	return p
+}
+
+// start returns the first group, if the peer has stated it.
+func (c *pull) start() (from uint64, started bool) {
+	c.mu.Lock()
+	defer c.mu.Unlock()
+	return c.from, c.started
 }
 
 // preferences encodes the part of a demand that does not depend on a subscription.
@@ -241,6 +251,7 @@ func (c *pull) group(h lite.GroupHeader) (*moq.GroupWriter, error) {
 	c.accepted()
 	c.watchdog.Heard()
 	c.waited()
+	c.opening.arrive(h.Sequence, true)
 	w, err := c.w.GroupAt(h.Sequence, int(min(h.FrameStart, moq.MaxFrames)))
 	if err != nil {
 		if errors.Is(err, moq.ErrMalformed) && c.s.v >= lite.V06 {
@@ -279,6 +290,7 @@ func (c *pull) datagram(d moq.Datagram) error {
 	c.s.peer.Counters().Ingress.Datagrams.Add(1)
 	c.s.peer.Received(c.broadcast, len(d.Payload))
 	c.in.Arrived(d.Sequence)
+	c.opening.arrive(d.Sequence, false)
 	if c.s.v < lite.V07WIP && d.Object == nil { // otherwise only streams are counted
 		c.in.Count(1)
 	}
@@ -299,6 +311,9 @@ func (c *pull) finish(ctx context.Context, err error) error {
 	info, err := c.w.Track().Info(ctx)
 	if err == nil {
 		err = c.in.Settle(ctx, info.MaxAge, func(count, lowest uint64) (bool, time.Duration) { return c.rest(info, count, lowest) })
+	}
+	if err == nil {
+		c.opening.finish()
 	}
 	c.stream.Close() // tells the peer that everything has arrived
 	if err != nil {

@@ -14,6 +14,7 @@ const (
 	paramExtensions = 0x6d6d00
 	extensionTracks = 4
 	extensionRanges = 8
+	extensionSkips  = 16
 )
 
 // pathNotGranted is the reason with which a server closes a session that may not publish its required path.
@@ -25,6 +26,7 @@ type setupExtensions struct {
 	requiredPath *string // that the client has come to publish; nil = it names none
 
 	tracks, ranges bool // see [core.Config]
+	skips          bool // it wants answerSkipped
 }
 
 // addTo adds the parameters to an encoded SETUP.
@@ -34,6 +36,9 @@ func (x setupExtensions) addTo(setup []byte, v lite.Version) []byte {
 	}
 	if x.ranges {
 		setup = withExtension(setup, v, extensionRanges)
+	}
+	if x.skips {
+		setup = withExtension(setup, v, extensionSkips)
 	}
 	if x.renews {
 		setup = withParam(setup, v, paramRenewal, "\x01")
@@ -85,6 +90,7 @@ func extensionsOf(body []byte, v lite.Version) (x setupExtensions) {
 		case paramExtensions:
 			bits := extensionBits(value, v)
 			x.tracks, x.ranges = bits&extensionTracks != 0, bits&extensionRanges != 0
+			x.skips = bits&extensionSkips != 0
 		case paramRenewal:
 			x.renews = string(value) == "\x01"
 		case paramRequiredPath:

@@ -18,7 +18,7 @@ func FuzzSetupExtensions(f *testing.F) {
 	f.Add(bodyWith(setupExtensions{}))
 	f.Add(bodyWith(setupExtensions{renews: true, requiredPath: new("room/alice")}))
 	f.Add(bodyWith(setupExtensions{requiredPath: new("")}))
-	f.Add(bodyWith(setupExtensions{tracks: true, ranges: true}))
+	f.Add(bodyWith(setupExtensions{tracks: true, ranges: true, skips: true}))
 	f.Fuzz(func(t *testing.T, body []byte) {
 		if _, err := lite.DecodeSetup(body, v); err != nil {
 			return

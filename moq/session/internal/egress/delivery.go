@@ -60,13 +60,14 @@ type Delivery struct {
 
 	replay   bool      // of a recording, so it yields to the others
 	objects  bool      // it reads subgroups
+	reports  bool      // it is told of the groups of frames that it misses
 	rewinder *rewinder // serves it in place of the sender; usually nil
 
 	queued    bool                                 // guarded by Sender.mu
 	update    atomic.Pointer[moq.SubscribeOptions] // new options that were not applied yet
 	paused    atomic.Bool                          // see Pause
 	resume    atomic.Pointer[chan largest]         // ResumeLive waits for the answer
-	notices   atomic.Int32                         // open streams that report a missed subgroup
+	notices   atomic.Int32                         // open streams that report a loss
 	left      atomic.Bool                          // the peer has ended the subscription
 	flattened atomic.Bool                          // see Flattens
 	timed     atomic.Bool                          // it has a timeout, see SetTimeout
@@ -89,6 +90,8 @@ type Delivery struct {
 	newest   uint64     // highest group started; valid if started
 	streams  uint64     // group streams opened
 	since    time.Time  // start of the subscription
+
+	unreported *moq.GroupReader // a loss whose report has to wait; usually nil
 }
 
 // Deliver starts a subscription of peer, which Run serves. Errors are those of
@@ -100,6 +103,8 @@ func (d *Sender) Deliver(b *moq.Broadcast, key moq.TrackKey, opts moq.SubscribeO
 	}
 	v.paused.Store(paused)
 	v.objects, v.layers.top = opts.Objects, moq.DefaultTrackInfo.Priority
+	v.reports = !v.replay && reportsGroups(peer, opts.Objects)
+	opts.ReportGroups = v.reports
 	opts.Relayed = d.ToRelay != nil && d.ToRelay()
 	if opts.Relayed {
 		d.job.SetAlone() // a link's rounds encrypt much more than a viewer's

@@ -97,7 +97,7 @@ func (g *groupSender) push() (done bool) {
 		}
 		more, err := g.fill(&g.v.sender.scratch)
 		if err != nil {
-			g.stream.Reset(StreamCode(err))
+			g.v.passOnFailure(g, err)
 			return true
 		}
 		if !g.begun || len(g.rest) > 0 && !g.queue() {

@@ -8,59 +8,118 @@ import (
 )
 
 const (
-	// maxNotices is how many streams of a subscription can be reporting a missed subgroup at a time.
+	// maxNotices is how many streams of a subscription can be reporting a loss at a time.
 	maxNotices = 8
 	// noticeTime is how long such a stream stays open at least. Its reset would discard a header that has not arrived.
 	noticeTime = 100 * time.Millisecond
+	// noticeUrgency puts its few bytes before all groups, since it is on a full line that they are needed.
+	noticeUrgency = groupUrgency - 1
 )
 
-// reportMissed tells the peer of subgroups that it does not get, with a stream that is reset after its header (draft
-// 23, 11.3.2). It returns true until all have been reported.
+// Reporter is a [Subscriber] whose protocol has a message for a group of frames that is left out. Other subscribers that
+// read objects get a stream for it, as for a subgroup.
+type Reporter interface {
+	// WantsReports reports whether the peer understands that message. If not, it learns nothing of such groups.
+	WantsReports() bool
+	// Report queues the message for the next Settle. It returns false if too many are waiting.
+	Report(sequence uint64, code core.StreamCode) bool
+}
+
+// reportsGroups reports whether a subscriber is told of the groups of frames that it misses.
+func reportsGroups(peer Subscriber, objects bool) bool {
+	if reporter, ok := peer.(Reporter); ok {
+		return reporter.WantsReports()
+	}
+	return objects
+}
+
+// reportMissed tells the peer of groups and subgroups that it does not get. It returns true until all have been reported.
 func (v *Delivery) reportMissed() (pending bool) {
-	if !v.objects || v.paused.Load() {
+	if !v.objects && !v.reports || v.paused.Load() {
 		return false
 	}
-	for v.sub.HasMissed() {
-		if v.notices.Load() >= maxNotices {
+	for v.unreported != nil || v.sub.HasMissed() {
+		if v.unreported == nil {
+			r, _ := v.sub.NextMissed()
+			v.unreported = &r
+		}
+		if !v.report(*v.unreported) {
 			return true
 		}
-		stream, err := v.sender.conn.OpenUniStream()
-		if err != nil {
-			v.sender.retry = true
-			return true
-		}
-		r, _ := v.sub.NextMissed()
-		v.notify(stream, r)
+		v.unreported = nil
 	}
 	return v.notices.Load() > 0
 }
 
+// report uses the protocol's message, or else a stream that is reset after its header (draft 23, 11.3.2). It returns
+// false if that has to wait.
+func (v *Delivery) report(r moq.GroupReader) bool {
+	_, subgroup := r.Subgroup()
+	if reporter, ok := v.peer.(Reporter); ok && !subgroup {
+		queued := reporter.Report(r.Sequence(), StreamCode(r.Err()))
+		v.sender.retry = v.sender.retry || !queued
+		return queued
+	}
+	if v.notices.Load() >= maxNotices {
+		return false
+	}
+	stream, err := v.sender.conn.OpenUniStream()
+	if err != nil {
+		v.sender.retry = true
+		return false
+	}
+	v.notify(stream, r)
+	return true
+}
+
+// headerKeeper is implemented by the streams of some transports.
+type headerKeeper interface {
+	// KeepWritten makes a reset deliver what has been written so far, if the peer supports that.
+	KeepWritten()
+}
+
+// notify sends the header of r, and resets the stream when that should have arrived.
 func (v *Delivery) notify(stream core.SendStream, r moq.GroupReader) {
 	v.streams++
 	v.notices.Add(1)
 	SetFlow(stream, v.flow.id)
-	stream.SetPriority(v.urgency)
+	stream.SetPriority(noticeUrgency)
 	header, code := v.peer.AppendHeader(nil, &r, moq.MaxFrames), StreamCode(r.Err())
 	wait := max(noticeTime, 3*v.sender.conn.Stats().RTT)
-	v.sender.draining.Go(func() {
-		_, _ = stream.Write(header) // it fails if the peer has stopped the stream, or the session has ended
+	sent := func() {
 		time.AfterFunc(wait, func() {
+			if keeper, ok := stream.(headerKeeper); ok {
+				keeper.KeepWritten()
+			}
 			stream.Reset(code)
 			v.notices.Add(-1)
 			v.sender.mark(v)
 		})
+	}
+	if sharing, ok := stream.(Sharing); ok && sharing.TryWriteShared(header, sent) {
+		return
+	}
+	v.sender.draining.Go(func() {
+		_, _ = stream.Write(header) // it fails if the peer has stopped the stream, or the session has ended
+		sent()
 	})
 }
 
-// giveUp resets a group that is held up. Its header may not have arrived, and a relay needs that to tell its own
-// viewers.
+// giveUp resets a group that is held up. That discards its header if it has not arrived, so the loss is reported, too.
 func (v *Delivery) giveUp(g *groupSender, code core.StreamCode) {
 	reset(v.sender.counters.Load(), g.unread())
 	g.stream.Reset(code)
-	if g.subgroup && v.toRelay() {
-		g.moving.Lock()
-		defer g.moving.Unlock()
-		v.sub.Miss(&g.r, moq.ErrExpired)
+	g.moving.Lock()
+	defer g.moving.Unlock()
+	v.sub.Miss(&g.r, moq.ErrExpired)
+}
+
+// passOnFailure resets a stream whose group has ended early. The header of a group of frames may not even have been
+// written, so that is reported, too.
+func (v *Delivery) passOnFailure(g *groupSender, err error) {
+	g.stream.Reset(StreamCode(err))
+	if !g.subgroup {
+		v.sub.Miss(&g.r, err)
 	}
 }
 

@@ -1,0 +1,82 @@
+package moqlite
+
+import (
+	"bufio"
+	"math"
+
+	"github.com/moqmesh/moqmesh/moq/session/core"
+	"github.com/moqmesh/moqmesh/moq/session/internal/egress"
+	"github.com/moqmesh/moqmesh/moq/wire"
+	"github.com/moqmesh/moqmesh/moq/wire/lite"
+)
+
+// A publisher on moq-lite skips groups in silence, and a gap in their numbers need not be a loss. So our relays ask to be
+// told, with extensionSkips; docs/reference/objects.md has the format. SUBSCRIBE_DROP cannot do that: 07 lacks it, and it
+// counts in place of a stream, while we also report streams whose header may have arrived.
+
+const (
+	// answerSkipped precedes the number of a group that is left out or cut short, and the stream code that says why.
+	answerSkipped = 0x31
+	// maxAnswers is how many bytes of answers can wait for credit before no more reports are added.
+	maxAnswers = 1 << 10
+	// maxDropped is how many groups of one SUBSCRIBE_DROP are reported. A subscription collects no more.
+	maxDropped = 64
+)
+
+// WantsReports implements [egress.Reporter].
+func (v *served) WantsReports() bool { return closed(v.s.setupc) && v.s.peerExtensions.skips }
+
+// Report implements [egress.Reporter].
+func (v *served) Report(sequence uint64, code core.StreamCode) bool {
+	if len(v.answers) >= maxAnswers {
+		return false
+	}
+	v.answers = wire.AppendVarint(wire.AppendVarint(append(v.answers, answerSkipped), min(sequence, wire.MaxVarint)), uint64(code))
+	return true
+}
+
+// readSkipped handles answerSkipped for as long as that is next. An error before its first byte is left to the next read.
+func (c *pull) readSkipped(r *bufio.Reader) error {
+	for c.s.v.HasSetup() && c.s.peer.Config.Setup.Objects {
+		if next, err := r.Peek(1); err != nil || next[0] != answerSkipped {
+			break
+		}
+		_, _ = r.Discard(1) // it is in the buffer
+		sequence, err := wire.QUIC.ReadVarint(r)
+		if err != nil {
+			return err
+		}
+		code, err := wire.QUIC.ReadVarint(r)
+		if err != nil {
+			return err
+		}
+		c.watchdog.Heard()
+		c.skipped(sequence, code)
+	}
+	return nil
+}
+
+// dropped handles a SUBSCRIBE_DROP. With the code 0 it names no error, and may stand for numbers that were never used.
+func (c *pull) dropped(m lite.SubscribeDrop) {
+	if m.Last < m.First {
+		return
+	}
+	c.in.Count(m.Last - m.First + 1)
+	if m.Code == 0 {
+		return
+	}
+	for back := min(m.Last-m.First, maxDropped-1) + 1; back > 0; back-- {
+		c.skipped(m.Last-(back-1), m.Code)
+	}
+}
+
+// skipped handles a group that the peer has and does not send. Groups below its start are not part of the subscription.
+func (c *pull) skipped(sequence, code uint64) {
+	if from, started := c.start(); !started || sequence < from {
+		return
+	}
+	reason := egress.ModelError(&core.StreamError{Code: core.StreamCode(code), Coded: code <= math.MaxUint32, Remote: true})
+	if !c.opening.postpone(sequence, reason) {
+		c.w.OmitGroup(sequence, reason)
+	}
+}
