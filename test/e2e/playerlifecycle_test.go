@@ -4,6 +4,7 @@ package e2e
 
 import (
 	"fmt"
+	"net/http"
 	"strings"
 	"testing"
 
@@ -18,7 +19,7 @@ import (
 const tinyVideo = "-c:a copy -c:v libx264 -preset ultrafast -tune zerolatency -r 15 -g 5 -s 64x48"
 
 // TestRemovedPlayersAreCollected mounts players as a single-page app does, lets each play with audio and captions, and
-// removes it. None may stay in the heap. The long form mounts 100 for each engine.
+// removes it. None may stay in the heap. The long form mounts 100 in each case.
 func TestRemovedPlayersAreCollected(t *testing.T) {
 	t.Parallel()
 	const batch = 2
@@ -28,10 +29,21 @@ func TestRemovedPlayersAreCollected(t *testing.T) {
 	}
 	b, r := testbrowser.Shared(t), testrelay.Start(t, testrelay.Config{})
 	testmedia.Publish(t, r, "cam.hang", loopFile(t, testmedia.CaptionedClip(t), "-c copy"))
-	source := jsonOf(t, map[string]any{"src": r.URL("https") + "cam.hang", "certificate": r.Fingerprint, "style": "width: 64px"})
-	for engine, without := range engines {
-		t.Run(engine, func(t *testing.T) {
-			p := strictPage(t, b, r, without...)
+	for _, tc := range []struct {
+		name, scheme string
+		open         func(*testing.T) testbrowser.Page
+	}{
+		{"WebCodecs", "https", func(t *testing.T) testbrowser.Page {
+			p := b.OpenURL(t, "plain", servePlayer(t, http.NewServeMux()))
+			p.Evaluate(t, `import("/moqmesh/moq-player.js").then(() => true)`, nil)
+			return p
+		}},
+		{"WebCodecs without a worker", "https", func(t *testing.T) testbrowser.Page { return strictPage(t, b, r) }},
+		{"MSE over a WebSocket", "http", func(t *testing.T) testbrowser.Page { return strictPage(t, b, r, engines["MSE"]...) }},
+	} {
+		t.Run(tc.name, func(t *testing.T) {
+			p := tc.open(t)
+			source := jsonOf(t, map[string]any{"src": r.URL(tc.scheme) + "cam.hang", "certificate": r.Fingerprint, "style": "width: 64px"})
 			p.Evaluate(t, `window.refs = []; window.mounted = () => [...document.body.children]; 0`, nil)
 			for range players / batch {
 				p.Evaluate(t, fmt.Sprintf(`for (let i = 0; i < %d; i++) {
@@ -114,7 +126,7 @@ func TestPlayerOnAnIPhone(t *testing.T) {
 	p.Evaluate(t, player+`.src += "?another"`, nil)
 	awaitFrames(t, p)
 	expect(t, p, `[part("canvas").hidden, `+player+`.paused]`, "true,false")
-	// The system's own pause button. A pause that the engine does not see at once is followed by another.
+	// The system's own pause button. It is pressed until the player follows, since an engine that waits for media pauses the element too.
 	p.Become(t, player+`.paused || (part("video").pause(), false)`)
 	p.Evaluate(t, `void part("video").play().catch(() => {})`, nil)
 	awaitFrames(t, p)
