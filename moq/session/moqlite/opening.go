@@ -22,10 +22,10 @@ const (
 	ageWait = ingress.Grace
 )
 
-// opening is the first round trips of a subscription to the newest group. From 06 on that is requested with a maximum
-// age of 0, which can only be raised when the peer has stated its start: any other would bring the past. Until then the
-// peer gives up each group that another overtakes. The opening notes those groups, so that they can be fetched. A nil
-// opening is over.
+// opening is the first round trips of a subscription that begins with a maximum age of 0. From 06 on that is how the
+// newest group is requested, by us or by a relay that reads from us. The age can only be raised when the start has been
+// stated, or it would bring the past. Until then the peer gives up each group that another overtakes. The opening notes
+// those groups, so that they can be fetched. A nil opening is over.
 type opening struct {
 	complete func(*moq.GroupWriter) error // fetches a group, unless no reader wants more than the newest
 	aged     chan struct{}                // closed when an age above 0 has been sent
@@ -180,7 +180,10 @@ func (c *pull) fetchSkipped(ctx context.Context) {
 	from, _ := c.start()
 	skipped, gaps := c.opening.end(from)
 	want, _ := c.w.Demand()
-	if want.MaxAge == 0 { // no reader has asked for them
+	if want.MaxAge == 0 { // the readers want only the newest group
+		for _, sequence := range slices.Sorted(maps.Keys(skipped)) {
+			c.w.OmitGroup(sequence, skipped[sequence])
+		}
 		return
 	}
 	for batch := range slices.Chunk(slices.Sorted(maps.Keys(skipped)), openingFetches) {

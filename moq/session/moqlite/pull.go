@@ -28,7 +28,7 @@ type pull struct {
 
 	broadcast string            // as the peer names it
 	watchdog  *ingress.Watchdog // of the broadcast; nil: none
-	opening   *opening          // nil unless it asks for the newest group with an age of 0
+	opening   *opening          // nil unless it begins with an age of 0
 	waited    func()            // ends the wait for an answer; can be called again
 
 	mu      sync.Mutex  // guards what follows
@@ -62,7 +62,7 @@ func (u *upstream) subscribe(ctx context.Context, w *moq.TrackWriter, want moq.D
 	defer c.waited()
 	w.Track().SetClock(ingress.Clock{}) // for the delivery timeouts of viewers on MoQ Transport
 	w.AwaitStart(u.s.v >= lite.V05)
-	if u.s.v >= lite.V06 && want.Start.NoEarlier {
+	if u.s.v.HasFetch() && said.MaxAge == 0 {
 		defer c.open(ctx, u)()
 	}
 	c.id = u.s.register(c)
