@@ -298,6 +298,10 @@ func (b *Broadcast) release(w *TrackWriter) bool {
 func (b *Broadcast) forget(t *Track, err error) {
 	b.mu.Lock()
 	defer b.mu.Unlock()
+	b.forgetLocked(t, err)
+}
+
+func (b *Broadcast) forgetLocked(t *Track, err error) {
 	t.mu.Lock()
 	defer t.mu.Unlock()
 	t.closeLocked(err)
