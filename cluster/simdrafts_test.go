@@ -13,9 +13,9 @@ import (
 // clustered are the drafts of MoQ Transport that say ways and prices.
 var clustered = []moqt.Version{moqt.Draft17, moqt.Draft18, moqt.Draft20, moqt.Draft22}
 
-// eachDraft runs a mesh of these links on every one of them.
+// eachDraft runs a mesh of these links on every one of them, and on two on which only our relays say those.
 func eachDraft(t *testing.T, links []string, test func(t *testing.T, m *simmesh.Mesh)) {
-	for _, v := range clustered {
+	for _, v := range append([]moqt.Version{moqt.Draft14, moqt.Draft16}, clustered...) {
 		t.Run(v.String(), func(t *testing.T) {
 			inBubble(t, func(t *testing.T) {
 				m := simmesh.Prepare(t, latency, links...)

@@ -37,7 +37,7 @@ func (s *Session) serveNamespaces(ctx context.Context, x exchange, m moqt.Subscr
 			updating.Go(func() { c.run(asked) })
 		}
 		switch {
-		case names && s.v.HasNamespaceStream():
+		case names && s.listsNamespaces():
 			s.list(asked, x, w)
 		case names:
 			s.offerAll(asked, w)
@@ -55,9 +55,9 @@ func (s *Session) serveNamespaces(ctx context.Context, x exchange, m moqt.Subscr
 // no tracks, nor do those that also speak moq-lite. The others are told the namespaces anyway.
 func (s *Session) wanted(m moqt.SubscribeNamespace) (names, tracks bool) {
 	switch {
-	case !s.v.HasNamespaceStream():
+	case !s.listsNamespaces():
 		return !s.unsolicited(), s.unsolicited() && !s.quirks().contiguous
-	case s.v >= moqt.Draft18:
+	case s.requestDialect().Version >= moqt.Draft18:
 		return true, false // there is another request for tracks
 	}
 	return m.Wants != moqt.WantTracks, m.Wants != moqt.WantNamespaces

@@ -52,19 +52,6 @@ func TestPublishersBehindAnOlderRelayAreReported(t *testing.T) {
 	})
 }
 
-func TestPublishersBehindAnEarlyDraftAreReported(t *testing.T) {
-	eachRow(t, func(t *testing.T, r row) {
-		near, far := r.last(), r.addRelay()
-		nearLog, farLog := logOf(near), logOf(far)
-		r.link(far, near, moqt.Draft16.ALPN())
-		r.advertiseAt(near, "audio")
-		r.expectWarnings(nearLog, 0)
-		r.expectWarnings(farLog, 0)
-		r.advertiseAt(far, "audio")
-		r.expectWarnings(farLog, 1)
-	})
-}
-
 func TestSecondForeignRelayIsReported(t *testing.T) {
 	eachRow(t, func(t *testing.T, r row) {
 		log := logOf(r.last())

@@ -56,7 +56,7 @@ func (s *Session) settleControl(ctx context.Context) error {
 	}
 	if s.peer.Config.Server {
 		c.next = 1
-	} else if _, err := stream.Write(s.encode(s.setup())); err != nil {
+	} else if _, err := stream.Write(s.controlSetup()); err != nil {
 		return fmt.Errorf("send setup: %w", err)
 	}
 	peer, err := s.readSetup(c.r)
@@ -67,13 +67,13 @@ func (s *Session) settleControl(ctx context.Context) error {
 	if err := s.settle(peer); err != nil || !s.peer.Config.Server {
 		return err
 	}
-	_, err = stream.Write(s.encode(s.setup()))
+	_, err = stream.Write(s.controlSetup())
 	return err
 }
 
-// run reads the control stream. On 16 it also accepts requests on their own streams.
+// run reads the control stream. It also accepts requests for namespaces, if those have their own streams.
 func (c *control) run(ctx context.Context) error {
-	if c.s.v.HasNamespaceStream() {
+	if c.s.listsNamespaces() {
 		c.s.peer.Work.Run(c.s.acceptRequests)
 	}
 	for {
@@ -84,7 +84,7 @@ func (c *control) run(ctx context.Context) error {
 			}
 			return peering.Violated("the control stream ended: %w", err)
 		}
-		m, err := c.s.decode(t, body)
+		m, err := c.s.decodeControl(t, body)
 		if err != nil {
 			return err
 		}
@@ -105,7 +105,7 @@ func (c *control) send(ms ...moqt.Message) error {
 	}
 	stuck := time.AfterFunc(c.wait, func() { c.s.peer.Fail(moq.ErrTimeout) })
 	defer stuck.Stop()
-	_, err := c.stream.Write(c.s.encode(ms...))
+	_, err := c.stream.Write(c.s.encodeControl(ms...))
 	if err != nil && !core.Ended(err) {
 		c.s.peer.Fail(peering.Violated("the control stream ended: %w", err))
 	}
@@ -119,7 +119,7 @@ func (c *control) goaway(ctx context.Context, m moqt.Goaway) error {
 
 // open implements requests.
 func (c *control) open(ctx context.Context, ask func(id uint64) moqt.Message) (exchange, error) {
-	if _, ok := ask(0).(moqt.SubscribeNamespace); ok && c.s.v.HasNamespaceStream() {
+	if _, ok := ask(0).(moqt.SubscribeNamespace); ok && c.s.listsNamespaces() {
 		return c.openStream(ctx, ask)
 	}
 	var x *controlExchange
@@ -133,7 +133,7 @@ func (c *control) open(ctx context.Context, ask func(id uint64) moqt.Message) (e
 	return x, nil
 }
 
-// openStream requests namespaces on 16, where such a request has its own stream.
+// openStream requests namespaces where such a request has its own stream.
 func (c *control) openStream(ctx context.Context, ask func(id uint64) moqt.Message) (exchange, error) {
 	stream, err := c.s.peer.Conn.OpenStream(ctx)
 	if err != nil {

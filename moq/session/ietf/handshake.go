@@ -76,6 +76,9 @@ func (s *Session) settle(peer moqt.Setup) error {
 		return err
 	}
 	s.peerSetup, s.d = peer, moqt.Settle(s.v, s.setup(), peer)
+	if !s.v.HasCluster() {
+		s.d.Cluster = peer.HopID.OK // only borrowOptions sets that
+	}
 	s.peer.Link.Change(func(l *route.Link) {
 		if hop := peer.Hop(); hop.V != 0 {
 			l.ID = hop.V
@@ -100,6 +103,11 @@ func (s *Session) readSetup(r *bufio.Reader) (moqt.Setup, error) {
 	if !ok || s.v.HasControlStream() && setup.Server == s.peer.Config.Server {
 		return setup, peering.Violated("the session begins with %s and not with a setup", t.Name(s.v))
 	}
-	s.peerRanges, s.peerTracks = hasOption(body, s.v, optionRanges), hasOption(body, s.v, optionTracks)
-	return setup, nil
+	_, options := splitOptions(body, s.v, setup.Server)
+	if s.v.HasCluster() {
+		s.takeRelayOptions(options)
+	} else {
+		err = s.borrowOptions(&setup, options)
+	}
+	return setup, err
 }

@@ -110,7 +110,7 @@ func (f *setupStream) watch(s *Session) error {
 			}
 			return peering.Violated("the setup stream ended: %w", err)
 		}
-		m, err := s.decode(t, body)
+		m, err := s.decode(s.d, t, body)
 		if err != nil {
 			return err
 		}

@@ -92,18 +92,18 @@ func classOf(m moqt.Message) core.Class {
 }
 
 // encode encodes messages and counts them as sent.
-func (s *Session) encode(ms ...moqt.Message) (b []byte) {
+func (s *Session) encode(d moqt.Dialect, ms ...moqt.Message) (b []byte) {
 	for _, m := range ms {
 		before := len(b)
-		b = m.Append(b, s.d)
+		b = m.Append(b, d)
 		s.peer.CountSent(classOf(m), len(b)-before)
 	}
 	return b
 }
 
 // decode decodes a message and counts it as received.
-func (s *Session) decode(t moqt.Type, body []byte) (moqt.Message, error) {
-	m, err := moqt.Decode(t, body, s.d)
+func (s *Session) decode(d moqt.Dialect, t moqt.Type, body []byte) (moqt.Message, error) {
+	m, err := moqt.Decode(t, body, d)
 	if err != nil {
 		return nil, undecodable(err)
 	}

@@ -7,8 +7,7 @@ import (
 	"github.com/moqmesh/moqmesh/moq/wire/moqt"
 )
 
-// Our setup options for Config.Ranges and Config.Tracks, from draft 17 on. The options of those drafts have the
-// encoding of properties.
+// Our setup options for Config.Ranges and Config.Tracks, from draft 17 on. Options have the encoding of properties.
 var (
 	optionRanges = moqt.Property{ID: 0x6d6d08, Number: 1}
 	optionTracks = moqt.Property{ID: 0x6d6d0a, Number: 1}
@@ -17,28 +16,66 @@ var (
 // lengthBytes is the size of a message's length.
 const lengthBytes = 2
 
-// withOption adds an option to a SETUP that we have encoded.
-func withOption(setup []byte, v moqt.Version, option moqt.Property) []byte {
-	r := wire.NewReader(v.Encoding(), setup)
-	r.Varint() // the type
-	head := len(setup) - r.Len()
-	body := append(setupOptions(setup[head+lengthBytes:], v), option).Append(nil, v)
-	return slices.Concat(setup[:head], []byte{byte(len(body) >> 8), byte(len(body))}, body)
-}
-
-// hasOption reports whether the body of a valid SETUP has an option.
-func hasOption(body []byte, v moqt.Version, option moqt.Property) bool {
-	if v.HasControlStream() {
-		return false
+// withRelayOptions adds those options to a SETUP that we have encoded.
+func (s *Session) withRelayOptions(setup []byte, v moqt.Version) []byte {
+	if s.peer.Config.Ranges {
+		setup = withOption(setup, v, s.peer.Config.Server, optionRanges)
 	}
-	n, _ := setupOptions(body, v).Number(option.ID)
-	return n == option.Number
+	if s.peer.Config.Tracks {
+		setup = withOption(setup, v, s.peer.Config.Server, optionTracks)
+	}
+	return setup
 }
 
-func setupOptions(body []byte, v moqt.Version) (options moqt.Properties) {
-	r := moqt.ReadProperties(body, v)
-	for option, ok := r.Next(); ok; option, ok = r.Next() {
+// takeRelayOptions looks for those options among the peer's.
+func (s *Session) takeRelayOptions(options moqt.Properties) {
+	has := func(option moqt.Property) bool {
+		n, _ := options.Number(option.ID)
+		return n == option.Number
+	}
+	s.peerRanges, s.peerTracks = has(optionRanges), has(optionTracks)
+}
+
+// withOption adds an option to a SETUP that we have encoded. server: it is that of a server.
+func withOption(setup []byte, v moqt.Version, server bool, option moqt.Property) []byte {
+	kind, body := splitMessage(setup, v)
+	versions, options := splitOptions(body, v, server)
+	options = append(options, option)
+	body = slices.Clone(versions)
+	if v.HasControlStream() {
+		body = v.Encoding().AppendVarint(body, uint64(len(options)))
+	}
+	body = options.Append(body, v)
+	return slices.Concat(kind, []byte{byte(len(body) >> 8), byte(len(body))}, body)
+}
+
+// splitMessage returns the encoded type and the body of a message that we have encoded.
+func splitMessage(message []byte, v moqt.Version) (kind, body []byte) {
+	r := wire.NewReader(v.Encoding(), message)
+	r.Varint()
+	head := len(message) - r.Len()
+	return message[:head], message[head+lengthBytes:]
+}
+
+// splitOptions returns the parts of the body of a valid SETUP. Only draft 14 has versions there, and up to 16 the options
+// are counted.
+func splitOptions(body []byte, v moqt.Version, server bool) (versions []byte, options moqt.Properties) {
+	r := wire.NewReader(v.Encoding(), body)
+	switch {
+	case v == moqt.Draft14 && server:
+		r.Varint()
+	case v == moqt.Draft14:
+		for range r.Count(moqt.MaxVersions) {
+			r.Varint()
+		}
+	}
+	versions = body[:len(body)-r.Len()]
+	if v.HasControlStream() {
+		r.Varint()
+	}
+	pairs := moqt.ReadProperties(r.Rest(), v)
+	for option, ok := pairs.Next(); ok; option, ok = pairs.Next() {
 		options = append(options, option)
 	}
-	return options
+	return versions, options
 }

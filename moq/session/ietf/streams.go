@@ -30,13 +30,7 @@ func (s *Session) settleStreams(ctx context.Context) error {
 		return fmt.Errorf("open setup stream: %w", err)
 	}
 	setup.SetPriority(peering.ControlUrgency)
-	message := s.encode(s.setup())
-	if s.peer.Config.Ranges {
-		message = withOption(message, s.v, optionRanges)
-	}
-	if s.peer.Config.Tracks {
-		message = withOption(message, s.v, optionTracks)
-	}
+	message := s.withRelayOptions(s.encode(s.d, s.setup()), s.v)
 	if _, err := setup.Write(message); err != nil {
 		return fmt.Errorf("send setup: %w", err)
 	}
@@ -85,7 +79,7 @@ func (t *streams) run(ctx context.Context) error { return t.s.acceptRequests(ctx
 func (t *streams) goaway(ctx context.Context, m moqt.Goaway) error {
 	stop := context.AfterFunc(ctx, func() { t.s.peer.Conn.Close(core.CodeControlTimeout, "") })
 	defer stop()
-	_, err := t.setup.Write(t.s.encode(m))
+	_, err := t.setup.Write(t.s.encode(t.s.d, m))
 	return err
 }
 
@@ -184,7 +178,7 @@ func (s *Session) exchangeOn(stream core.Stream, id uint64) *streamExchange {
 func (x *streamExchange) id() uint64 { return x.number }
 
 func (x *streamExchange) send(ms ...moqt.Message) error {
-	b := x.s.encode(ms...)
+	b := x.s.encode(x.s.requestDialect(), ms...)
 	x.mu.Lock()
 	defer x.mu.Unlock()
 	_, err := x.stream.Write(b)
@@ -198,7 +192,8 @@ func (x *streamExchange) update(p moqt.Params) error {
 func (x *streamExchange) receive(ctx context.Context) (moqt.Message, error) {
 	stop := context.AfterFunc(ctx, func() { x.stream.Stop(x.s.streamCode(moqt.StreamCancelled)) })
 	defer stop()
-	t, body, err := moqt.ReadMessage(x.r, x.s.v, nil)
+	d := x.s.requestDialect()
+	t, body, err := moqt.ReadMessage(x.r, d.Version, nil)
 	var reset *core.StreamError
 	switch {
 	case err != nil && ctx.Err() != nil:
@@ -210,7 +205,7 @@ func (x *streamExchange) receive(ctx context.Context) (moqt.Message, error) {
 	case err != nil:
 		return nil, err
 	}
-	return x.s.decode(t, body)
+	return x.s.decode(d, t, body)
 }
 
 // finCancels reports whether a FIN from the peer ends its request: up to 18, and with one

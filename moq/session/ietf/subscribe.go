@@ -268,7 +268,7 @@ func orFilter(f, other moqt.Optional[moqt.Filter]) moqt.Filter {
 // options decodes the parameters of the subscription.
 func (u *subscription) options() moq.SubscribeOptions {
 	p := u.m.Params
-	o := moq.SubscribeOptions{Priority: 127, MaxAge: trackAge, Start: startOf(p.Filter.V, u.at, u.s.v)}
+	o := moq.SubscribeOptions{Priority: 127, MaxAge: trackAge, Start: startOf(p.Filter.V, u.at, u.s.requestDialect().Version)}
 	o.End, o.EndFrame = endOf(p.Filter.V)
 	o.Relay = u.s.relayOf(p)
 	if p.Priority.OK {

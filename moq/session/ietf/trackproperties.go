@@ -22,7 +22,7 @@ func millis(n uint64) time.Duration {
 // take reads the track's info and properties from the answer.
 func (p *pull) take(ok moqt.SubscribeOK) error {
 	ps := ok.Properties
-	if !p.s.v.HasTrackProperties() {
+	if !p.s.answerDialect().Version.HasTrackProperties() {
 		ps = fromParams(ok.Params)
 	}
 	if id, found := properties.Mandatory(ps, p.s.v); found {
@@ -33,7 +33,7 @@ func (p *pull) take(ok moqt.SubscribeOK) error {
 		p.s.peer.Counters().Limited.Over(core.LimitOther)
 		return fmt.Errorf("%w: %w", errTooMuch, err)
 	}
-	number := func(id uint64) (uint64, bool) { return properties.Number(ps, id, p.s.v) }
+	number := func(id uint64) (uint64, bool) { return properties.Number(ps, id, p.s.requestDialect().Version) }
 	info := moq.DefaultTrackInfo
 	if n, _ := number(moqt.PropertyTimescale); n > 0 {
 		info.Timescale = min(n, wire.MaxVarint)
@@ -109,7 +109,7 @@ func (s *Session) describe(t *moq.Track, info moq.TrackInfo, asked moqt.Params) 
 		return nil
 	}
 	ps, ok := s.published(t)
-	if ok || s.v < moqt.Draft17 {
+	if ok || s.requestDialect().Version < moqt.Draft17 {
 		return ps
 	}
 	if info.MaxAge != moq.DefaultTrackInfo.MaxAge {
@@ -124,7 +124,7 @@ func (s *Session) describe(t *moq.Track, info moq.TrackInfo, asked moqt.Params) 
 
 // describeInParams is describe for drafts 14 and 15. It returns false if they cannot express all properties.
 func (s *Session) describeInParams(t *moq.Track, p *moqt.Params) (all bool) {
-	if s.v.HasTrackProperties() {
+	if s.answerDialect().Version.HasTrackProperties() {
 		return true
 	}
 	p.GroupOrder = moqt.Descending
