@@ -27,8 +27,8 @@ func (o *Origin) reportApartLocked(path string, n *name, combined []publisher) {
 			continue
 		}
 		apart, untold := s.shared != route.IsShared(n.from), false
-		if !apart {
-			apart, untold = leftOut(route.Choice{Hops: c.Hops}.FirstRelay(), s.source, combined)
+		if !apart && leftOut(route.Choice{Hops: c.Hops}.FirstRelay(), s.source, combined) {
+			apart, untold = true, true
 		}
 		if report := s.from.onApart; apart {
 			o.moves = append(o.moves, func() { report(path, untold) })
@@ -38,16 +38,9 @@ func (o *Origin) reportApartLocked(path string, n *name, combined []publisher) {
 
 // leftOut reports whether a shared route that begins at a relay leads to publishers that are not in a list. The relay
 // is 0 if it is this one.
-func leftOut(relay uint64, source Source, list []publisher) (apart, untold bool) {
-	i := slices.IndexFunc(list, func(p publisher) bool { return p.relay == relay })
-	link := foreignLink(source)
-	if link == 0 {
-		untold = relay != 0 && i < 0
-		return untold, untold
+func leftOut(relay uint64, source Source, list []publisher) bool {
+	if relay == 0 || foreignLink(source) != 0 { // the publications of a session here are about to come
+		return false
 	}
-	if i < 0 {
-		return false, false // its publication is about to come
-	}
-	used := foreignLink(list[i].source)
-	return used != 0 && used != link, false
+	return !slices.ContainsFunc(list, func(p publisher) bool { return p.relay == relay })
 }

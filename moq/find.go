@@ -30,7 +30,8 @@ type Reader struct {
 	Publications bool
 	// Itself: it can find a shared namespace that it publishes itself.
 	Itself bool
-	// Foreign: it is a [route.Foreign] relay, and can find a shared namespace of its own if that has other publishers.
+	// Foreign: it is a foreign relay (see [route.IsForeign]), and can find a shared namespace of its own if that has other
+	// publishers.
 	Foreign bool
 }
 

@@ -54,7 +54,7 @@ func (t *Track) InfoFrom(ctx context.Context, relay uint64) (TrackInfo, error) {
 			return t.answeredLocked() || refused != nil && !errors.Is(refused, ErrClosed) // a lost route can be replaced
 		}
 		refused = nil
-		answered := func(f *feed) bool { return f.feeder().serves(relay) && f.answered }
+		answered := func(f *feed) bool { return t.feeds.serves(f.feeder(), relay) && f.answered }
 		settled := !t.feeds.shared || t.complete || t.err != nil || slices.ContainsFunc(t.feeds.all(), answered)
 		return settled && t.answeredLocked()
 	})
@@ -81,7 +81,7 @@ func (t *Track) leftLocked(relay uint64) bool {
 	if _, ok := route.Excluded(relay); ok && t.feeds.empty() { // it waits for another route like any viewer
 		return false
 	}
-	from := func(f *feed) bool { return f.feeder().serves(relay) }
+	from := func(f *feed) bool { return t.feeds.serves(f.feeder(), relay) }
 	return t.feeds.shared && t.err == nil && !t.complete && !slices.ContainsFunc(t.feeds.all(), from)
 }
 
@@ -89,7 +89,7 @@ func (t *Track) leftLocked(relay uint64) bool {
 func (t *Track) reasonLocked(relay uint64) error {
 	var last departure
 	for id, gone := range t.feeds.departed {
-		if id.serves(relay) && gone.weight() > last.weight() {
+		if t.feeds.serves(id, relay) && gone.weight() > last.weight() {
 			last = gone
 		}
 	}

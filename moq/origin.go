@@ -5,6 +5,7 @@ import (
 	"runtime"
 	"slices"
 	"sync"
+	"sync/atomic"
 	"time"
 
 	"github.com/moqmesh/moqmesh/internal/gate"
@@ -30,6 +31,8 @@ type Origin struct {
 
 	keeper chan struct{} // has a token while somebody calls Advance
 	moving sync.Mutex    // held while broadcasts are moved, to keep their order
+
+	withheld atomic.Uint64 // see CountWithheld
 
 	mu       sync.Mutex // guards what follows
 	table    *route.Table
@@ -64,10 +67,9 @@ type name struct {
 	second   supply     // that feeds b as well; zero = none
 	switched *Switch    // the last one; nil: none
 
-	several     bool              // it is shared, and has more than one publisher
-	onlyForeign bool              // it is shared, and all its publishers are behind [route.Foreign] relays
-	extended    map[Source]Source // its sources, by those of the prefixes that they were made of
-	published   bool              // it is the path of a publication that has a route
+	several   bool              // it is shared, and has more than one publisher
+	extended  map[Source]Source // its sources, by those of the prefixes that they were made of
+	published bool              // it is the path of a publication that has a route
 }
 
 // supply is what a connection offers under a path: a source, or for this process a broadcast.

@@ -1,6 +1,7 @@
 package moq
 
 import (
+	"errors"
 	"slices"
 	"time"
 )
@@ -70,7 +71,7 @@ type LoopWatch struct {
 }
 
 // Looping reports whether the feed from the publishers has to be taken for a loop: it has changed its route, and for ten
-// seconds there has been no route to them, while the track has had other publishers or no new object. Call it every few
+// seconds no route to them has had the track, while that has had other publishers or no new object. Call it every few
 // seconds.
 func (w *LoopWatch) Looping(now time.Time) bool {
 	adrift := func(f *feed) bool { return f.relay == w.Relay && f.adrift }
@@ -101,12 +102,24 @@ func (s *feedSet) hadFeedFrom(relay uint64) bool {
 	return false
 }
 
-// markAdrift finds the feeds that have moved, and whose publishers are not in a list.
+// markAdrift finds the feeds that have moved, and whose publishers are not in a list. It also finds those on an earlier
+// route to publishers that have ended or refused the track over the current one.
 func (s *feedSet) markAdrift(list []publisher) {
 	for _, f := range s.all() {
-		f.adrift = f.moved && !slices.ContainsFunc(list, func(p publisher) bool {
+		i := slices.IndexFunc(list, func(p publisher) bool {
 			_, offered := p.offers(s.t.key)
 			return offered && p.relay == f.relay
 		})
+		if i < 0 {
+			f.adrift = f.moved
+		} else {
+			f.adrift = f.rerouted && s.departed[feeder{list[i].source, f.relay}].byPublishers()
+		}
 	}
+}
+
+// byPublishers reports whether the publishers have ended or refused the track, as opposed to a failure of the route.
+func (d departure) byPublishers() bool {
+	said := func(reason error) bool { return errors.Is(d.err, reason) }
+	return !d.lost && slices.ContainsFunc([]error{errFinished, ErrNotFound, ErrClosed, ErrCancelled}, said)
 }

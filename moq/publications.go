@@ -23,16 +23,10 @@ type publication struct {
 
 // SharedID returns the first hop for the route of a session that joins a namespace: that of the publishers who are
 // there, or else one made of a random number.
-func (o *Origin) SharedID(path string, random uint64) uint64 { return o.sharedID(path, random, false) }
-
-// ForeignID is SharedID for a link to a [route.Foreign] relay. It does not take the id of another such link, which may
-// lead to another publisher.
-func (o *Origin) ForeignID(path string, random uint64) uint64 { return o.sharedID(path, random, true) }
-
-func (o *Origin) sharedID(path string, random uint64, foreign bool) uint64 {
+func (o *Origin) SharedID(path string, random uint64) uint64 {
 	o.mu.Lock()
 	defer o.mu.Unlock()
-	if n := o.names[path]; n != nil && route.IsShared(n.from) && !(foreign && n.onlyForeign) {
+	if n := o.names[path]; n != nil && route.IsShared(n.from) {
 		if _, here := n.supply(n.serving); here {
 			return n.from
 		}
@@ -89,7 +83,7 @@ func (o *Origin) settlePublicationLocked(path string, p route.Publication, n *na
 // continuesLocked reports whether a route leads to the broadcast of n. Sessions that begin to share a namespace at the
 // same time can have different ids.
 func (o *Origin) continuesLocked(path string, n *name, c route.Choice) bool {
-	joins := len(o.publications[path]) > 0 && !(n.onlyForeign && c.FirstRelay() == route.Foreign)
+	joins := len(o.publications[path]) > 0
 	return n.from == c.Publisher() || route.IsShared(n.from) && route.IsShared(c.Publisher()) && joins
 }
 
@@ -107,7 +101,7 @@ func (o *Origin) shareLocked(path string, before int) []publisher {
 		nearest.source = s.source
 	}
 	b, list := n.b, o.publishersLocked(path, n, nearest)
-	n.several, n.onlyForeign = len(list) > 1, len(list) == 1 && list[0].relay == route.Foreign
+	n.several = len(list) > 1
 	b.nearest.Store(nearest.relay)
 	o.moves = slices.Insert(o.moves, before, func() { b.share(list) })
 	return list
@@ -159,12 +153,12 @@ func (o *Origin) publishersLocked(path string, n *name, nearest publisher) (list
 			i, list = len(list), append(list, next)
 			index[next.id()] = i
 		}
-		if foreignLink(p.source) != 0 && foreignLink(list[i].source) == 0 {
-			list[i].source = p.source // only then is it known which requests must not go there
-		}
 		if p.OneTrack {
 			list[i].tracks[p.Track] = max(list[i].tracks[p.Track], p.Serial)
 		} else {
+			if !list[i].namespace.Set { // the longest namespace comes first
+				list[i].wider = len(path) - len(p.Namespace)
+			}
 			list[i].namespace = Limit{Set: true, V: max(list[i].namespace.V, p.Serial)}
 		}
 	}

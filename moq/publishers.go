@@ -16,7 +16,7 @@ import (
 // A relay that pulls such a track names the relay whose publishers it wants. That request opens only the feed towards
 // those, and ends when that feed does. So two relays that pull from each other neither wait for each other nor keep
 // each other's track alive. A relay of another implementation names none, so its requests are for all publishers but
-// itself.
+// itself, within the limits of foreign.go.
 
 // publisher is a session at this relay, or all those at another one.
 type publisher struct {
@@ -28,6 +28,7 @@ type publisher struct {
 	// When it has last published the whole namespace, and each single track; see route.Publication.Serial.
 	namespace Limit
 	tracks    map[string]uint64
+	wider     int // by how many bytes the namespace that it has published is shorter than the broadcast's
 }
 
 // publisherID stays the same when the route changes.
@@ -57,28 +58,10 @@ type feeder struct {
 	relay  uint64
 }
 
-// foreign is a source that may be a link to a [route.Foreign] relay. ForeignLink identifies that link, or returns 0.
-// It is called with locks held.
-type foreign interface {
-	ForeignLink() uint64
-}
-
-func foreignLink(s Source) uint64 {
-	if f, ok := s.(foreign); ok {
-		return f.ForeignLink()
-	}
-	return 0
-}
-
-// serves reports whether a request is for the publisher. See [SubscribeOptions.Relay].
-func (id feeder) serves(relay uint64) bool {
-	if link, ok := route.Excluded(relay); ok {
-		return foreignLink(id.source) != link
-	}
-	return relay == 0 || relay == id.relay
-}
-
 func (f *feed) feeder() feeder { return feeder{f.source, f.relay} }
+
+// serves reports whether a request is for a publisher. See [SubscribeOptions.Relay].
+func (s *feedSet) serves(id feeder, relay uint64) bool { return s.claims.serves(id, relay) }
 
 // departure is how a feed has ended.
 type departure struct {
@@ -113,6 +96,9 @@ func (b *Broadcast) share(list []publisher) {
 	}
 	b.publishers = list
 	changed := slices.DeleteFunc(slices.Clone(list), func(p publisher) bool {
+		if route.IsForeign(p.relay) { // whether it is wanted depends on the claims of others
+			return false
+		}
 		old := before[p.id()]
 		return old.source == p.source && old.namespace == p.namespace && maps.Equal(old.tracks, p.tracks)
 	})
@@ -151,6 +137,7 @@ func (t *Track) gatherLocked(some []publisher, before map[publisherID]publisher)
 		s.share()
 		some = list
 	}
+	s.updateClaims(list)
 	for _, p := range some {
 		since, offered := p.offers(t.key)
 		if !offered {
@@ -237,13 +224,13 @@ func (s *feedSet) endRerouted(f *feed) {
 func (t *Track) wantsLocked(from feeder) bool {
 	fromAnyone := t.holders + t.feeding
 	for relay, n := range t.heldFrom {
-		if from.serves(relay) {
+		if t.feeds.serves(from, relay) {
 			return true
 		}
 		fromAnyone -= n
 	}
 	for o, n := range t.options {
-		if from.serves(o.Relay) {
+		if t.feeds.serves(from, o.Relay) {
 			return true
 		}
 		fromAnyone -= n
@@ -267,28 +254,38 @@ func (s *feedSet) prune() {
 // depart ends the feed of a track with several publishers, and the track if that was the last. It returns false for
 // other tracks.
 func (w *TrackWriter) depart(err error, lost bool) bool {
-	t, f, s := w.t, w.feed, &w.t.feeds
+	t := w.t
 	t.b.mu.Lock()
-	defer t.b.mu.Unlock()
 	t.mu.Lock()
-	defer t.mu.Unlock()
-	if !s.shared || t.complete {
-		return false
+	shared := t.feeds.shared && !t.complete
+	var opened []*TrackWriter
+	if shared && w.feed.state != feedEnded {
+		opened = t.departLocked(w.feed, err, lost)
 	}
-	if f.state == feedEnded {
-		return true
-	}
+	t.mu.Unlock()
+	t.b.mu.Unlock()
+	openAll(opened)
+	return shared
+}
+
+// departLocked is depart for a feed that has not ended. It needs Broadcast.mu too.
+func (t *Track) departLocked(f *feed, err error, lost bool) (opened []*TrackWriter) {
+	s := &t.feeds
 	if errors.Is(err, ErrRestarted) {
 		if t.followRestartLocked(f) {
 			t.forgetLocked(err)
 		}
 		t.changed.Open()
-		return true
+		return nil
 	}
 	if err == errFinished {
 		t.endReason = f.endReason
 	}
-	gone := departure{err: err, since: f.offered, answered: f.answered, lost: lost}
+	gone := departure{err: err, answered: f.answered, lost: lost}
+	if f.follows.answered && !f.answered && !lost {
+		gone = f.follows
+	}
+	gone.since = f.offered
 	s.departed[f.feeder()] = gone
 	if gone.weight() >= s.outcome.weight() {
 		s.outcome = gone
@@ -305,8 +302,26 @@ func (w *TrackWriter) depart(err error, lost bool) bool {
 		t.changedLocked(g, nil, false)
 	}
 	t.changed.Open()
+	s.markAdrift(t.b.publishers)
+	if !lost {
+		opened = t.askNewcomersLocked(f.feeder(), gone)
+	}
 	t.concludeLocked()
-	return true
+	return opened
+}
+
+// askNewcomersLocked follows the end of a feed. If a publisher has come to its relay since it began, that relay may have
+// ended it before, and is asked once more. It needs Broadcast.mu too.
+func (t *Track) askNewcomersLocked(from feeder, gone departure) (opened []*TrackWriter) {
+	for _, p := range t.b.publishers {
+		if since, _ := p.offers(t.key); from == (feeder{p.source, p.relay}) && since > gone.since {
+			opened = t.gatherLocked([]publisher{p}, map[publisherID]publisher{})
+		}
+	}
+	for _, w := range opened {
+		w.feed.follows = gone
+	}
+	return opened
 }
 
 // concludeLocked ends a track with several publishers if it has no feed, unless another route may replace one that was
@@ -367,10 +382,12 @@ func (t *Track) sharedSupplyLocked() Source {
 		switch {
 		case f.local:
 			return 0
-		case f.relay == route.Foreign:
+		case route.IsForeign(f.relay):
 			return math.MaxUint64
 		}
 		return f.relay
 	}
-	return slices.MinFunc(feeds, func(a, b *feed) int { return cmp.Compare(rank(a), rank(b)) }).source
+	return slices.MinFunc(feeds, func(a, b *feed) int {
+		return cmp.Or(cmp.Compare(rank(a), rank(b)), t.feeds.claims.compare(a.relay, b.relay))
+	}).source
 }

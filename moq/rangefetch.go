@@ -23,7 +23,7 @@ func (b *Broadcast) HoldLive(key TrackKey, relay uint64) *Track {
 	received := t.answeredLocked() && t.err == nil && !t.complete && (len(t.groups) > 0 || t.readersLocked() > 0)
 	if relay != 0 && t.feeds.shared {
 		_, anywhere := route.Excluded(relay)
-		here := func(f *feed) bool { return (f.local || anywhere) && f.answered && f.feeder().serves(relay) }
+		here := func(f *feed) bool { return (f.local || anywhere) && f.answered && t.feeds.serves(f.feeder(), relay) }
 		received = received && slices.ContainsFunc(t.feeds.all(), here)
 	}
 	if b.sourced && !received {
@@ -44,9 +44,10 @@ func (b *Broadcast) Sources(key TrackKey, relay uint64) iter.Seq2[Source, uint64
 	first, list := b.source, slices.Clone(b.publishers)
 	b.mu.Unlock()
 	if len(list) > 1 {
+		claimed := claimsOf(list, key)
 		list = slices.DeleteFunc(list, func(p publisher) bool {
 			_, offered := p.offers(key)
-			return !offered || !feeder{p.source, p.relay}.serves(relay)
+			return !offered || !claimed.serves(feeder{p.source, p.relay}, relay)
 		})
 	} else if list = nil; first != nil {
 		list = append(list, publisher{source: first})

@@ -7,6 +7,8 @@ import (
 	"errors"
 	"math"
 	"slices"
+
+	"github.com/moqmesh/moqmesh/internal/route"
 )
 
 // Publishers of one track have to agree on its objects. One that does not was restarted and counts from the beginning,
@@ -14,6 +16,18 @@ import (
 
 // maxGroupsBehind is how many groups one publisher of a track can be behind another when they are first compared.
 const maxGroupsBehind = 2
+
+// maxForeignLag takes its place for a foreign relay, which may be a longer way to a publisher of short groups.
+const maxForeignLag = 64
+
+// farBehind reports whether the feed's publishers, which have come to one group, cannot have the track that has come to
+// another. A foreign relay has to be further behind than it has counted, or by more than maxForeignLag.
+func (f *feed) farBehind(own, other uint64) bool {
+	if route.IsForeign(f.relay) {
+		return own+min(own+maxGroupsBehind, maxForeignLag) < other
+	}
+	return own+maxGroupsBehind < other
+}
 
 // judge looks at the number of a group that a feed brings. It returns false if the group is not wanted.
 func (s *feedSet) judge(f *feed, sequence uint64) bool {
@@ -39,7 +53,7 @@ func (f *feed) newestGroup() uint64 { return max(f.reach.V, f.top.V) }
 
 // replaces reports whether f is newer than old, and far behind a group of that.
 func (f *feed) replaces(old *feed, sequence uint64) bool {
-	return f.offered > old.offered && f.newestGroup()+maxGroupsBehind < sequence
+	return f.offered > old.offered && f.farBehind(f.newestGroup(), sequence)
 }
 
 // outdated reports whether a group of f shows that a newer publisher has restarted the track.
@@ -69,7 +83,7 @@ func (s *feedSet) place(f *feed, newest uint64) {
 			}
 			return
 		case other.offered < f.offered && (len(t.groups) == 0 || newest < t.groups[0].Sequence) &&
-			(newest+maxGroupsBehind < other.newestGroup() || newest < t.start.gone):
+			(f.farBehind(newest, other.newestGroup()) || newest < t.start.gone):
 			t.restartLocked(f)
 			return
 		}

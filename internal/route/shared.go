@@ -31,15 +31,21 @@ func (c Choice) FirstRelay() uint64 {
 	return c.Hops[2] // after the shared id and a 0
 }
 
-// Foreign is the hop id of all relays of other implementations that have none. Nothing tells whether two links lead to
-// the same such relay, or whether one only repeats what it was told. As one relay they are asked for a track once.
-const Foreign = sharedMark<<sharedBits - 1
+// foreignMark is the upper bits of a foreign id.
+const foreignMark = sharedMark - 1
+
+// ForeignID makes a foreign id of a random number, see [IsForeign].
+func ForeignID(random uint64) uint64 { return foreignMark<<sharedBits | random%(1<<sharedBits) }
+
+// IsForeign reports whether a hop id stands for a foreign relay: one of another implementation that has no hop id.
+// Nothing tells whether two links lead to the same such relay, so each link has its own id.
+func IsForeign(relay uint64) bool { return relay>>sharedBits == foreignMark }
 
 // allBut is above all hop ids.
 const allBut = 1 << 63
 
-// AllBut takes the place of a relay's hop id in a request that came over a link to a [Foreign] relay. It stands for all
-// publishers that are not behind that link, and is never sent.
+// AllBut takes the place of a relay's hop id in a request that came over the link with a foreign id. It stands for
+// the publishers that are not behind that link, and is never sent.
 func AllBut(link uint64) uint64 { return allBut | link }
 
 // Excluded is the inverse of AllBut. ok is false for a hop id.

@@ -52,17 +52,6 @@ func TestPublishersBehindAnOlderRelayAreReported(t *testing.T) {
 	})
 }
 
-func TestSecondForeignRelayIsReported(t *testing.T) {
-	eachRow(t, func(t *testing.T, r row) {
-		log := logOf(r.last())
-		r.linkForeign(r.last(), weDial, "audio").announce()
-		r.offerAt(r.last(), r.v, cameraTrack, nil)
-		r.expectWarnings(log, 0)
-		r.linkForeign(r.last(), weDial, "audio").announce()
-		r.expectWarnings(log, 1)
-	})
-}
-
 // When a publisher that shares meets one that does not, each viewer either keeps getting objects or is told.
 func TestPublisherThatDoesNotShare(t *testing.T) {
 	for _, sharerFirst := range []bool{true, false} {

@@ -84,6 +84,9 @@ func requestCode(err error) (moqt.RequestCode, string) {
 	if errors.Is(err, moq.ErrRestarted) {
 		return moqt.DoesNotExist, restartedReason
 	}
+	if err == errWithheld {
+		return moqt.DoesNotExist, err.Error()
+	}
 	for _, c := range requestCodes {
 		if errors.Is(err, c.err) {
 			return c.code, c.err.Error()

@@ -47,7 +47,7 @@ func (s *Session) serveFetch(ctx context.Context, x exchange, m moqt.Fetch) erro
 	case asked.Err() != nil:
 		x.cancel()
 	default:
-		s.decline(x, moqt.ForFetch, withFetchError(err))
+		s.decline(x, moqt.ForFetch, s.explainWithheld(m.Track, withFetchError(err)))
 	}
 	return nil
 }

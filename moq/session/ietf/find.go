@@ -61,6 +61,7 @@ func (u *subscription) beginWithin(ctx context.Context) error {
 	err := u.rendezvous(ctx)
 	if relay := u.s.relayOf(u.m.Params); err == nil && relay != 0 && !u.v.Track().IsReplay() {
 		u.s.peer.EndWithPublishers(ctx, u.v, relay, &u.out.departure)
+		u.reportWithheld(ctx, relay)
 	}
 	return err
 }

@@ -2,7 +2,6 @@ package ietf_test
 
 import (
 	"encoding/hex"
-	"fmt"
 	"slices"
 	"testing"
 	"time"
@@ -182,33 +181,6 @@ func TestRequestOfAForeignRelayDoesNotCircle(t *testing.T) {
 	})
 }
 
-// Several links to foreign relays are ways to one side, so a track is pulled over one of them.
-func TestTrackIsPulledOnceFromForeignRelays(t *testing.T) {
-	for _, shared := range []bool{false, true} {
-		t.Run(fmt.Sprint("shared ", shared), func(t *testing.T) {
-			eachRow(t, func(t *testing.T, r row) {
-				var links []*owner
-				for _, at := range r.relays {
-					links = append(links, r.linkForeign(at, weDial, "audio").announce().owner)
-				}
-				if shared {
-					r.offerAt(r.relays[1], r.v, cameras("video"), nil)
-				}
-				pass(5 * time.Second)
-				viewer := r.askAt(r.relays[1], cameras("audio"), moqt.Params{})
-				answerAll(links...)
-				for i, x := range links {
-					if asked, _ := requestsTo[moqt.Subscribe](x.speaker); len(asked) != i%2 {
-						t.Fatalf("link %d has %d subscriptions, want %d", i, len(asked), i%2)
-					}
-				}
-				links[1].sendGroups("a", 0)
-				expect([]*receiver{viewer}, false, "a0")
-			})
-		})
-	}
-}
-
 // What one foreign relay has reaches another, whether or not we have a publisher in the namespace.
 func TestTrackPassesBetweenForeignRelays(t *testing.T) {
 	eachPlacing(t, func(r row, first, second *side) {
@@ -220,23 +192,5 @@ func TestTrackPassesBetweenForeignRelays(t *testing.T) {
 		pass(3 * time.Second)
 		from.sendGroups("a", 1)
 		expect([]*receiver{behind}, false, "a0", "a1")
-	})
-}
-
-// Nothing says that two foreign relays have the same publisher, so one does not continue what the other has begun.
-func TestOtherForeignRelayIsAnotherBroadcast(t *testing.T) {
-	eachPlacing(t, func(r row, first, second *side) {
-		x := r.linkForeign(first, weDial, cameraTrack.Name).announce()
-		viewers := r.askEverywhere(cameraTrack)
-		answerAll(x.owner)
-		x.sendGroups("old", 40)
-		other := r.linkForeign(second, weDial, cameraTrack.Name).announce()
-		x.conn.Close(core.CodeNoError, "")
-		pass(5 * time.Second)
-		expect(viewers, true, "old40")
-		viewers = r.askEverywhere(cameraTrack)
-		answerAll(other.owner)
-		other.sendGroups("new", 0)
-		expect(viewers, false, "new0")
 	})
 }

@@ -20,7 +20,7 @@ const implementation = "moqmesh"
 // cfg.Legacy, and of cfg.Setup it uses the path, the hop id, the cost and Metrics. The caller limits the
 // time with ctx. It closes conn if it fails.
 func Handshake(ctx context.Context, conn core.Conn, v moqt.Version, cfg core.Config) (*Session, error) {
-	s := &Session{v: v, d: moqt.Dialect{Version: v}}
+	s := &Session{v: v, d: moqt.Dialect{Version: v}, foreignID: route.ForeignID(core.RandomID())}
 	s.peer.Init(conn, sendConn{conn, egress.HolderOf(conn), s}, cfg)
 	if err := s.peer.Establish(ctx, s.handshake); err != nil {
 		return nil, err

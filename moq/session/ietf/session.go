@@ -17,6 +17,8 @@ type Session struct {
 	v    moqt.Version
 	peer peering.Peer
 
+	foreignID uint64 // stands for the peer in hop lists if it is a foreign relay
+
 	// Set by the handshake:
 	peerSetup   moqt.Setup
 	peerRanges  bool // see optionRanges

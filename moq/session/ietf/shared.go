@@ -24,32 +24,29 @@ func (s *Session) plain() bool {
 // linked reports whether the peer is a server or belongs to our cluster.
 func (s *Session) linked() bool { return !s.peer.Config.Server || s.peer.Access.Peer }
 
-// foreign reports whether we are a relay, and the peer is a [route.Foreign] one.
+// foreign reports whether we are a relay, and the peer is a foreign one, see [route.IsForeign].
 func (s *Session) foreign() bool {
 	return s.peer.Config.Tracks && s.linked() && s.plain() && s.peerSetup.Implementation != implementation
 }
 
-// ForeignLink identifies the session if the peer is a [route.Foreign] relay, and is 0 otherwise.
+// ForeignLink returns the hop id that stands for the peer if that is a foreign relay, and otherwise 0.
 func (u *upstream) ForeignLink() uint64 {
 	if !u.s.foreign() {
 		return 0
 	}
-	return u.s.peer.Config.AssignedID
+	return u.s.foreignID
 }
 
 // publishersAt returns the hop id of the relay at which the peer's publications are.
 func (s *Session) publishersAt() uint64 {
 	if s.foreign() {
-		return route.Foreign
+		return s.foreignID
 	}
 	return s.peer.Access.Origin.ID()
 }
 
 // sharedID returns the first hop for a namespace that the peer begins to share.
 func (s *Session) sharedID(path string) uint64 {
-	if s.foreign() {
-		return s.peer.Access.Origin.ForeignID(s.peer.Path(path), core.RandomID())
-	}
 	return s.peer.Access.Origin.SharedID(s.peer.Path(path), core.RandomID())
 }
 
@@ -81,7 +78,7 @@ func (s *Session) relayOf(p moqt.Params) uint64 {
 	case s.namesRelay(p):
 		return p.HopPath[0]
 	case s.foreign():
-		return route.AllBut(s.peer.Config.AssignedID)
+		return route.AllBut(s.foreignID)
 	}
 	return 0
 }
@@ -102,7 +99,7 @@ const restartedReason = "track restarted"
 // sharedRoute returns the route of a namespace that the peer shares.
 func (s *Session) sharedRoute(id uint64) route.Route {
 	if s.foreign() {
-		return route.Route{Hops: []uint64{id, 0, route.Foreign}}
+		return route.Route{Hops: []uint64{id, 0, s.foreignID}}
 	}
 	return route.Route{Hops: []uint64{id, 0}}
 }

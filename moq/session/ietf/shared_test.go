@@ -392,6 +392,11 @@ func TestLoopOfRelaysEnds(t *testing.T) {
 	}
 }
 
+// In this mesh a link is cut just after a publisher has ended a track, which still announces the namespace.
+func TestLoopAfterTheEndOfATrackEnds(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) { tryMesh(t, 47, meshKinds["foreign relays"]) })
+}
+
 // In the first mesh the nearest publisher leaves while a link is cut, so that for a moment there are routes only to
 // publications. In the second, a publisher comes to a relay while the end of its predecessor there is on its way.
 func TestPublishersChangeWithTheRoutes(t *testing.T) {
@@ -400,24 +405,78 @@ func TestPublishersChangeWithTheRoutes(t *testing.T) {
 	tryMeshes(t, 16)
 }
 
-// tryMeshes tries one mesh with links over moq-lite, over MoQ Transport, and over both. In the last, the first
-// publisher of one track is behind a foreign relay.
+// meshKind is what a random mesh is made of.
+type meshKind struct {
+	links       []string // ALPNs
+	oneForeign  bool     // the first publisher of one track is behind a foreign relay
+	manyForeign bool     // most publishers are, each behind its own
+}
+
+var (
+	earlyLinks = []string{moqt.Draft14.ALPN(), moqt.Draft15.ALPN(), moqt.Draft16.ALPN()}
+	meshKinds  = map[string]meshKind{
+		"moq-lite":       {links: []string{defaultLink}},
+		"MoQ Transport":  {links: []string{moqt.Draft17.ALPN(), draftLink, moqt.Draft20.ALPN(), moqt.Draft22.ALPN()}},
+		"both":           {links: []string{defaultLink, draftLink}, oneForeign: true},
+		"early drafts":   {links: earlyLinks},
+		"foreign relays": {links: append([]string{defaultLink, draftLink}, earlyLinks...), manyForeign: true},
+	}
+)
+
+// tryMeshes tries one mesh in each kind.
 func tryMeshes(t *testing.T, seed uint64) {
-	for name, links := range map[string][]string{
-		"moq-lite":      {defaultLink},
-		"MoQ Transport": {moqt.Draft17.ALPN(), draftLink, moqt.Draft20.ALPN(), moqt.Draft22.ALPN()},
-		"both":          {defaultLink, draftLink},
-	} {
+	for name, kind := range meshKinds {
 		t.Run(fmt.Sprintf("%d over %s", seed, name), func(t *testing.T) {
 			testtool.SlowUnless(t, name == "moq-lite" || seed == 0)
-			synctest.Test(t, func(t *testing.T) { tryMesh(t, seed, links, name == "both") })
+			synctest.Test(t, func(t *testing.T) { tryMesh(t, seed, kind) })
 		})
 	}
 }
 
-func tryMesh(t *testing.T, seed uint64, links []string, foreign bool) {
+// meshPublishers connects the publishers of a random mesh.
+type meshPublishers struct {
+	row
+	kind   meshKind
+	random *rand.Rand
+	owners []*owner // the foreign relays that have announced the namespace
+}
+
+// add connects a publisher of a track. If that is a foreign relay, it asks us for the track too.
+func (m *meshPublishers) add(at *side, name string) *sender {
+	if !m.kind.manyForeign || m.random.IntN(4) == 0 {
+		return m.offerAt(at, m.v, cameras(name), nil)
+	}
+	x := m.linkForeign(at, pick(m.random, weDial, dialsAsPeer), name)
+	if m.random.IntN(2) == 0 {
+		x.offer()
+	} else {
+		m.owners = append(m.owners, x.announce().owner)
+	}
+	x.subscribeBack(cameras(name))
+	m.answer()
+	return x.sender
+}
+
+// answer lets the foreign relays answer new subscriptions.
+func (m *meshPublishers) answer() {
+	if len(m.owners) > 0 {
+		answerAll(m.owners...)
+	}
+}
+
+// end ends the track of a publisher, which refuses it from then on.
+func (m *meshPublishers) end(p *sender, status moqt.DoneStatus) {
+	p.end(status)
+	for _, o := range m.owners {
+		if o.sender == p {
+			o.name = ""
+		}
+	}
+}
+
+func tryMesh(t *testing.T, seed uint64, kind meshKind) {
 	random, protocols := rand.New(rand.NewPCG(seed, 4)), rand.New(rand.NewPCG(seed, 5))
-	link := func() string { return pick(protocols, links...) }
+	link := func() string { return pick(protocols, kind.links...) }
 	r := rowOver(t, link(), link())
 	for range 2 {
 		from := pick(random, r.relays...)
@@ -428,26 +487,28 @@ func tryMesh(t *testing.T, seed uint64, links []string, foreign bool) {
 		order := random.Perm(len(r.relays))
 		spare = append(spare, r.link(r.relays[order[0]], r.relays[order[1]], link()))
 	}
+	m := &meshPublishers{row: r, kind: kind, random: rand.New(rand.NewPCG(seed, 6))}
 	names := []string{"a", "b", "c"}
 	publishers, viewers := make([]*sender, len(names)), make([][]*receiver, len(names))
 	for i, name := range names {
-		if at := pick(random, r.relays...); foreign && name == "b" {
+		if at := pick(random, r.relays...); kind.oneForeign && name == "b" {
 			x := r.linkForeign(at, weDial, name).offer()
 			x.subscribeBack(cameras("a"))
 			x.subscribeBack(cameras("b"))
 			publishers[i] = x.sender
 		} else {
-			publishers[i] = r.offerAt(at, r.v, cameras(name), nil)
+			publishers[i] = m.add(at, name)
 		}
 		viewers[i] = r.askEverywhere(cameras(name))
+		m.answer()
 	}
 	want := make([][]string, len(names))
 	for group := range uint64(8) {
 		switch i := random.IntN(len(names)); {
 		case random.IntN(2) == 0:
 			old := publishers[i]
-			publishers[i] = r.offerAt(pick(random, r.relays...), r.v, cameras(names[i]), nil)
-			old.end(moqt.DoneGoingAway)
+			publishers[i] = m.add(pick(random, r.relays...), names[i])
+			m.end(old, moqt.DoneGoingAway)
 		case len(spare) > 0:
 			spare[0].Close(core.CodeNoError, "")
 			spare = spare[1:]
@@ -461,8 +522,9 @@ func tryMesh(t *testing.T, seed uint64, links []string, foreign bool) {
 	pass(2 * time.Second)
 	for i := range names {
 		expect(viewers[i], false, want[i]...)
-		publishers[i].end(moqt.DoneTrackEnded)
+		m.end(publishers[i], moqt.DoneTrackEnded)
 	}
+	m.answer()
 	r.expectNoReaders()
 	r.expectWarnings(&r.log, 0)
 }

@@ -56,7 +56,7 @@ func (s *Session) serveSubscribe(ctx context.Context, x exchange, m moqt.Subscri
 			x.cancel()
 			return nil
 		}
-		s.decline(x, moqt.ForSubscribe, err)
+		s.decline(x, moqt.ForSubscribe, s.explainWithheld(m.Track, err))
 		return nil
 	}
 	u.run(asked, path)

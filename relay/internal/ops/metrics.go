@@ -95,6 +95,7 @@ var (
 	queueDesc              = series("session_queue_bytes", "Deprecated: its counts fall when sessions end. Use moqmesh_relay_sessions_by_queue_bytes.")
 	byQueueDesc            = series("sessions_by_queue_bytes", "Open sessions with at most le bytes waiting to be sent (an estimate), for histogram_quantile.", "le")
 	broadcastsDesc         = series("broadcasts", "Broadcasts announced now.")
+	withheldDesc           = series("requests_withheld_total", "Requests of a relay without a hop id that were not passed on to another one, because both offer the track.")
 	buildDesc              = series("build_info", "Version of the relay.", "version")
 	acceptFailuresDesc     = series("accept_failures_total", "Failures to accept a TCP connection.", "listener", "class")
 	acceptStalledDesc      = series("accept_stalled_seconds", "How long accepting has been failing.", "listener")
@@ -137,6 +138,7 @@ func (c collector) Collect(ch chan<- prometheus.Metric) {
 	ch <- counter(recordsDroppedDesc, dropped)
 	ch <- gauge(subscriptionsDesc, float64(c.Sessions.Subscriptions.Taken()))
 	ch <- gauge(broadcastsDesc, float64(c.Origin.Len()))
+	ch <- counter(withheldDesc, c.Origin.Withheld())
 	ch <- gauge(buildDesc, 1, conf.Build)
 	if c.Certs != nil {
 		ch <- counter(unmatchedDesc, c.Certs.Unmatched())

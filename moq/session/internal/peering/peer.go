@@ -69,7 +69,7 @@ type Peer struct {
 
 	warnSilent, warnSurplus, warnFlattened, warnNoStream, warnNoMemory sync.Once
 
-	warnApart rate.Sometimes
+	warnApart, warnWithheld rate.Sometimes
 }
 
 // Init sets up a peer that has connected. Groups are sent over sending, which is conn or a wrapper
@@ -87,7 +87,7 @@ func (p *Peer) Init(conn, sending core.Conn, cfg core.Config) {
 	p.Sender.ToRelay = p.Link.toRelay
 	p.Sender.OnFlatten = p.flattened
 	p.Sender.OnSent = cfg.OnSent
-	p.warnApart.Interval = apartEvery
+	p.warnApart.Interval, p.warnWithheld.Interval = apartEvery, apartEvery
 }
 
 // Serve runs a session until its connection ends, and returns the reason. All goroutines of the
@@ -313,12 +313,18 @@ func (p *Peer) flattened(track string) {
 	}
 }
 
-// apartEvery is the shortest time between two warnings of apart.
+// apartEvery is the shortest time between two warnings of apart, or of Withheld.
 const apartEvery = time.Minute
 
 // apart logs that viewers do not get the objects of publishers behind the peer together with those of others.
 func (p *Peer) apart(path string) {
 	p.warnApart.Do(func() { p.Log.Warn("publishers of a namespace are not combined", "broadcast", path) })
+}
+
+// Withheld counts a request of the peer for which [moq.Broadcast.Withholds] holds, and logs it.
+func (p *Peer) Withheld(path string) {
+	p.Access.Origin.CountWithheld()
+	p.warnWithheld.Do(func() { p.Log.Warn("request is not passed between relays without hop ids", "broadcast", path) })
 }
 
 // Violation is an error for which the session is closed with a code.
