@@ -33,7 +33,7 @@ type world struct {
 	everything map[string]bool // that the relay has
 	behind     []*credential   // in the last try
 	verdicts   verdicts
-	links      map[string]*link // by run
+	links      map[string]*link // by run or timeline
 	joined     *joinedRelay     // nil = there is none
 }
 
@@ -167,7 +167,7 @@ func (w *world) check() {
 		if err := w.try(w.behind...); err != nil { // which is cheaper than all
 			return err
 		}
-		if err := errors.Join(w.tryWithoutToken(), w.tryClips()); err != nil {
+		if err := errors.Join(w.tryWithoutToken(), w.tryClips(), w.tryTimelines()); err != nil {
 			return err
 		}
 		return w.try(all...)
