@@ -52,6 +52,9 @@ func (s sendStream) TryWriteShared(p []byte, sent func()) bool {
 	return ok && sharing.TryWriteShared(p, sent)
 }
 
+// KeepWritten passes on the call of [egress.KeepWritten].
+func (s sendStream) KeepWritten() { egress.KeepWritten(s.SendStream) }
+
 // SetFlow passes on the call of [egress.SetFlow].
 func (s sendStream) SetFlow(id uint64) { egress.SetFlow(s.SendStream, id) }
 

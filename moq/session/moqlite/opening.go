@@ -28,7 +28,8 @@ const (
 // those groups, so that they can be fetched. A nil opening is over.
 type opening struct {
 	complete func(*moq.GroupWriter) error // fetches a group, unless no reader wants more than the newest
-	aged     chan struct{}                // closed when an age above 0 has been sent
+	conclude func()                       // starts the goroutine that ends the opening and fetches; can be called again
+	aged     chan struct{}                // closed when the peer has started and has our age, see settle
 	hurry    chan struct{}                // closed when nothing more arrives
 	done     chan struct{}                // closed when the fetches have ended
 
@@ -55,28 +56,20 @@ func (c *pull) open(ctx context.Context, u *upstream) (stop func()) {
 		g.Rewind()
 		return u.fetch(ctx, c.w.Key(), g, 0, moq.Limit{}, want.Priority)
 	}
-	c.s.peer.Work.Go(func() {
-		defer close(c.opening.done)
-		if c.awaitAge(ctx) {
-			c.fetchSkipped(ctx)
-		}
+	c.opening.conclude = sync.OnceFunc(func() {
+		c.s.peer.Work.Go(func() {
+			defer close(c.opening.done)
+			if !closed(c.known) { // the subscription has ended without a group
+				return
+			}
+			c.opening.await(ctx, c.opening.aged, ageWait)
+			c.opening.await(ctx, nil, ingress.GraceFor(c.s.peer.Conn.Stats().RTT))
+			if ctx.Err() == nil {
+				c.fetchSkipped(ctx)
+			}
+		})
 	})
 	return stop
-}
-
-// awaitAge waits until the peer has had our real age for a while. It returns false if no start is stated.
-func (c *pull) awaitAge(ctx context.Context) bool {
-	select {
-	case <-c.known:
-	case <-c.opening.hurry:
-	case <-ctx.Done():
-	}
-	if !closed(c.known) {
-		return false
-	}
-	c.opening.await(ctx, c.opening.aged, ageWait)
-	c.opening.await(ctx, nil, ingress.GraceFor(c.s.peer.Conn.Stats().RTT))
-	return ctx.Err() == nil
 }
 
 // await waits for an event, which can be nil, for at most some time, and while the subscription lasts.
@@ -91,10 +84,19 @@ func (o *opening) await(ctx context.Context, event <-chan struct{}, most time.Du
 	}
 }
 
-// asked notes the age that the peer has been sent. Only the subscription's goroutine calls it.
-func (o *opening) asked(age time.Duration) {
-	if o != nil && age > 0 && !closed(o.aged) {
+// settle is called once the peer has stated its start and has been sent an age above 0, or ageWait after its start. Only
+// the subscription's goroutine calls it.
+func (o *opening) settle() {
+	if o != nil && !closed(o.aged) {
 		close(o.aged)
+		o.conclude()
+	}
+}
+
+// ending is called when the peer has ended the subscription. Groups can still be on their way.
+func (o *opening) ending() {
+	if o != nil {
+		o.conclude()
 	}
 }
 

@@ -104,7 +104,7 @@ func (u *upstream) subscribe(ctx context.Context, w *moq.TrackWriter, want moq.D
 		}
 	}()
 	begun, known := c.in.Begun(), c.known
-	var settled <-chan time.Time
+	var settled, ageless <-chan time.Time
 	young := time.After(ingress.FirstGroupWait)
 	for {
 		next, changed := w.Demand()
@@ -116,7 +116,9 @@ func (u *upstream) subscribe(ctx context.Context, w *moq.TrackWriter, want moq.D
 		if said, err = c.sendUpdate(said, next); err != nil {
 			return false, err
 		}
-		c.opening.asked(said.MaxAge)
+		if known == nil && said.MaxAge > 0 {
+			c.opening.settle()
+		}
 		requestDue, err := c.requestGroup()
 		if err != nil {
 			return false, err
@@ -137,6 +139,11 @@ func (u *upstream) subscribe(ctx context.Context, w *moq.TrackWriter, want moq.D
 			young = nil
 		case <-known:
 			known = nil
+			if c.opening != nil {
+				ageless = time.After(ageWait)
+			}
+		case <-ageless:
+			c.opening.settle()
 		case <-settled:
 			w.SkipStart()
 		case err := <-answers: // also when the session ends
@@ -308,6 +315,7 @@ func (c *pull) finish(ctx context.Context, err error) error {
 	if err != nil {
 		return err
 	}
+	c.opening.ending()
 	info, err := c.w.Track().Info(ctx)
 	if err == nil {
 		err = c.in.Settle(ctx, info.MaxAge, func(count, lowest uint64) (bool, time.Duration) { return c.rest(info, count, lowest) })

@@ -72,10 +72,11 @@ func (v *Delivery) report(r moq.GroupReader) bool {
 	return true
 }
 
-// headerKeeper is implemented by the streams of some transports.
-type headerKeeper interface {
-	// KeepWritten makes a reset deliver what has been written so far, if the peer supports that.
-	KeepWritten()
+// KeepWritten makes a reset deliver what has been written to a stream so far, if its transport and the peer can.
+func KeepWritten(stream core.SendStream) {
+	if keeper, ok := stream.(interface{ KeepWritten() }); ok {
+		keeper.KeepWritten()
+	}
 }
 
 // notify sends the header of r, and resets the stream when that should have arrived.
@@ -88,9 +89,7 @@ func (v *Delivery) notify(stream core.SendStream, r moq.GroupReader) {
 	wait := max(noticeTime, 3*v.sender.conn.Stats().RTT)
 	sent := func() {
 		time.AfterFunc(wait, func() {
-			if keeper, ok := stream.(headerKeeper); ok {
-				keeper.KeepWritten()
-			}
+			KeepWritten(stream)
 			stream.Reset(code)
 			v.notices.Add(-1)
 			v.sender.mark(v)

@@ -49,9 +49,9 @@ func (r *Reader) More() error {
 	r.Have = r.buf[:n+got]
 	if err == io.EOF {
 		r.EOF = true
-		if got > 0 {
-			return nil
-		}
+	}
+	if err != nil && got > 0 { // a header can come with its reset (RESET_STREAM_AT); the next read fails again
+		return nil
 	}
 	if err == nil && n+got == len(r.buf) && r.large == nil {
 		r.grow()
