@@ -20,8 +20,10 @@ type broadcast struct {
 	event event
 	name  string
 	takes []take
-	// transcoded: a worker makes a rendition of it, and AAC of Opus.
+	// transcoded: a worker makes a rendition of it, and AAC of other audio.
 	transcoded bool
+	// busyMachine: the worker may be short of CPU. It has to count what it then leaves out.
+	busyMachine bool
 
 	site           *site
 	ingest, status string     // its address, and the URL of its list of encoders
@@ -39,7 +41,7 @@ type broadcast struct {
 
 func newBroadcast(t *testing.T, w way, e event) *broadcast {
 	return &broadcast{
-		way: w, event: e, name: w.name + "-" + strings.ReplaceAll(e.name, " ", "-") + ".hang", takes: e.script(studio{t, w.webRTC}),
+		way: w, event: e, name: w.name + "-" + strings.ReplaceAll(e.name, " ", "-") + ".hang", takes: e.script(studio{t, w.webRTC, e.audio}),
 		begunc: make(chan struct{}), sentc: make(chan struct{}),
 	}
 }

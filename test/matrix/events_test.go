@@ -29,6 +29,7 @@ type event struct {
 	// timeline.
 	loss, liveLoss time.Duration
 	warning        string // must be logged
+	audio          string // its codec; "" = that of the way in
 	pauses         bool   // the video does, within a group
 }
 
@@ -85,6 +86,10 @@ var events = []event{
 		const pauses = ` -vf select=not(between(n\,211\,260)+between(n\,350\,449)) -fps_mode passthrough` // among B-frames, and at a key frame
 		return []take{s.record(primary, regular+pauses).between(0, showTime).holdBack(lookahead)}
 	}},
+	{name: "still pictures", pauses: true, what: "slides without audio: 3 s of video, and then nothing for 4 s, again and again", script: func(s studio) []take {
+		const slides = ` -bf 0 -vf select=lt(mod(n\,175)\,75) -fps_mode passthrough`
+		return []take{s.record(primary, regular+slides).between(0, showTime).mute(0, showTime)}
+	}},
 }
 
 // take is what an encoder sends over one connection, in order.
@@ -93,14 +98,16 @@ type take []packet
 // studio encodes the show in the codecs of a way in.
 type studio struct {
 	t      *testing.T
-	webRTC bool // Opus, and no B-frames
+	webRTC bool   // Opus, and no B-frames
+	audio  string // overrides the codec of the way in
 }
 
 func (s studio) record(encoder int, options string) take {
+	audio := aacCodec
 	if s.webRTC {
-		options += " -bf 0"
+		options, audio = options+" -bf 0", "opus"
 	}
-	all := take(slices.Concat(encodeVideo(s.t, encoder, options), encodeAudio(s.t, s.webRTC)))
+	all := take(slices.Concat(encodeVideo(s.t, encoder, options), encodeAudio(s.t, cmp.Or(s.audio, audio))))
 	slices.SortStableFunc(all, func(a, b packet) int { return cmp.Compare(a.due, b.due) })
 	return all.between(0, sourceTime)
 }

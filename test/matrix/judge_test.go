@@ -184,8 +184,8 @@ func (d demands) judgeAudio(f *faults, p playback) {
 // aligning reports whether the audio of a frame's take may still be placed by its arrival.
 func (d demands) aligning(l label) bool {
 	return d.unreported && slices.ContainsFunc(d.takes, func(k take) bool {
-		first := k[slices.IndexFunc(k, func(p packet) bool { return !p.video })]
-		return k.encoder() == l.encoder && l.captured() > first.captured-audioEdge && l.captured() < first.captured+reportTime
+		first := slices.IndexFunc(k, func(p packet) bool { return !p.video })
+		return first >= 0 && k.encoder() == l.encoder && l.captured() > k[first].captured-audioEdge && l.captured() < k[first].captured+reportTime
 	})
 }
 

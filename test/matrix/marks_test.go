@@ -54,11 +54,12 @@ func (p packet) section() []byte {
 	return c.Section()
 }
 
-// muxMarked is muxTS for a take with AAC, and adds the cues and tags of its frames.
+// muxMarked is muxTS for a take, and adds the cues and tags of its frames.
 func muxMarked(t *testing.T, to io.Writer, k take) func(packet) error {
 	t.Helper()
 	inserter := testpack.NewInserter(to)
-	write := muxTS(t, inserter, aac())
+	video, audio := k.tsCodecs()
+	write := muxTS(t, inserter, video, audio)
 	frames := k.without(func(p packet) bool { return !p.video })
 	sent := 0 // of the frames
 	// due returns the marked frames that are some frames ahead, and at first also those before them.

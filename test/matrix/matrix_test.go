@@ -83,7 +83,7 @@ func (b *broadcast) check(t *testing.T, r reader) {
 		}
 	}
 	if b.transcoded {
-		b.relaxForTranscoding(&d, r.output)
+		b.relaxForTranscoding(t, &d, r.output)
 	}
 	d.expect(t, got)
 	if b.way.marks && r.name == "ffmpeg" && (r.output == rewind || r.output == liveHLS || r.output == recordedHLS) {

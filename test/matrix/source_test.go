@@ -102,6 +102,7 @@ func rawAudio() []byte {
 // packet is an encoded frame of video or audio.
 type packet struct {
 	video, key bool
+	codec      string        // as catalogs name it; "" = H.264 or AAC
 	label      label         // of video
 	due        time.Duration // when it leaves the encoder, from the start of the show
 	captured   time.Duration
@@ -115,7 +116,7 @@ type packets []packet
 func (*packets) Tracks([]*media.Track) error { return nil }
 
 func (all *packets) Sample(t *media.Track, s media.Sample) error {
-	return all.add(packet{video: t.Video, key: s.Key, pts: t.Time(s.PTS), dts: t.Time(s.DTS)}, s.Payload)
+	return all.add(packet{video: t.Video, key: s.Key, codec: t.Codec, pts: t.Time(s.PTS), dts: t.Time(s.DTS)}, s.Payload)
 }
 
 // add takes a payload as MP4 and RTMP have it.
@@ -127,7 +128,7 @@ func (all *packets) add(p packet, payload []byte) (err error) {
 	return err
 }
 
-// encoding is the options of ffmpeg for one track of an encoder.
+// encoding is the options of ffmpeg for one track of an encoder, with the container.
 type encoding struct {
 	encoder int
 	options string
@@ -146,7 +147,7 @@ func (e encoding) encode(t *testing.T, raw func() []byte, priming time.Duration)
 	if all := encoded[e]; all != nil {
 		return all
 	}
-	cmd := exec.Command(testproc.Tool(t, "ffmpeg"), strings.Fields("-v error "+e.options+" -threads 1 -f mpegts -")...)
+	cmd := exec.Command(testproc.Tool(t, "ffmpeg"), strings.Fields("-v error "+e.options+" -threads 1 -")...)
 	cmd.Stdin = bytes.NewReader(raw())
 	var all packets
 	must(t, media.Read(bytes.NewReader(testproc.Run(t, "ffmpeg", cmd)), &all))
@@ -162,15 +163,12 @@ func (e encoding) encode(t *testing.T, raw func() []byte, priming time.Duration)
 
 func encodeVideo(t *testing.T, encoder int, options string) packets {
 	t.Helper()
-	e := encoding{encoder, "-f rawvideo -pix_fmt gray -s 64x32 -r 25 -i - -c:v libx264 -pix_fmt yuv420p " + options}
+	e := encoding{encoder, "-f rawvideo -pix_fmt gray -s 64x32 -r 25 -i - -c:v libx264 -pix_fmt yuv420p -f mpegts " + options}
 	return e.encode(t, func() []byte { return rawVideo(encoder) }, 0)
 }
 
-func encodeAudio(t *testing.T, opus bool) packets {
+func encodeAudio(t *testing.T, codec string) packets {
 	t.Helper()
-	const input = "-f s16le -ar 8000 -i - -ar 48000 -b:a 32k "
-	if opus {
-		return encoding{options: input + "-c:a libopus -ac 2 -compression_level 0"}.encode(t, rawAudio, 312*time.Second/48000)
-	}
-	return encoding{options: input + "-c:a aac -aac_coder fast"}.encode(t, rawAudio, 1024*time.Second/48000)
+	c := audioCodecs[codec]
+	return encoding{options: "-f s16le -ar 8000 -i - " + c.options}.encode(t, rawAudio, c.priming)
 }

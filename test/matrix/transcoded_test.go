@@ -25,14 +25,14 @@ var transcodedReaders = []reader{
 	{output: live, name: "ffmpeg", read: readTranscodedLive},
 	{output: liveHLS, name: "ffmpeg", read: readTranscodedHLS},
 	{output: recordedHLS, name: "ffmpeg", read: readCaptionedRecording},
-	{output: restream, name: "ffmpeg", read: readRestream},
+	{output: restream, name: "ffmpeg", read: readTranscodedRestream},
 }
 
 // TestTranscoded judges what a real worker makes of a show with captions. Each event comes over WHIP, whose Opus becomes AAC, and
 // over one of the other ways in, which have B-frames. It needs an idle machine, since a worker that lacks CPU skips groups.
 func TestTranscoded(t *testing.T) {
 	testtool.LongOnly(t)
-	whip := ways[slices.IndexFunc(ways, func(w way) bool { return w.webRTC })]
+	whip := wayNamed("WHIP")
 	others := slices.DeleteFunc(slices.Clone(ways), func(w way) bool { return w.webRTC })
 	for n, some := range slices.Collect(slices.Chunk(events, 3)) {
 		t.Run(fmt.Sprint("round ", n), func(t *testing.T) {
@@ -44,22 +44,29 @@ func TestTranscoded(t *testing.T) {
 		})
 	}
 	t.Run("cues and tags", func(t *testing.T) { // above, the takeover comes over ways in that have none
-		srt := ways[slices.IndexFunc(ways, func(w way) bool { return w.name == "SRT" })]
-		takeover := events[slices.IndexFunc(events, func(e event) bool { return e.name == "takeover" })]
-		play(t, []*broadcast{newTranscoded(t, srt, takeover)}, transcodedReaders)
+		play(t, []*broadcast{newTranscoded(t, wayNamed("SRT"), eventNamed("takeover"))}, transcodedReaders)
 	})
 }
 
-// newTranscoded adds captions to each frame, and user data that makes the source's bitrate worth reducing.
+// newTranscoded adds captions to each frame: before the slices, and in every other frame after them, where OBS puts them. H.264
+// also gets user data that makes its bitrate worth reducing. H.265 needs a rendition at any bitrate.
 func newTranscoded(t *testing.T, w way, e event) *broadcast {
+	const prefixSEI, suffixSEI = "\x4e\x01", "\x50\x01" // of H.265
 	b := newBroadcast(t, w, e)
 	b.transcoded = true
 	ballast := slices.Concat([]byte{6, 5, 0xff, 245}, bytes.Repeat([]byte{'x'}, 500), []byte{0x80})
 	for _, k := range b.takes {
 		for i, p := range k {
-			if p.video {
-				k[i].units = slices.Insert(slices.Clone(p.units), len(p.units)-1, ballast, p.label.captions())
+			if !p.video {
+				continue
 			}
+			units, captions, after := slices.Clone(p.units), p.label.captions(), p.label.number%2
+			if k.isHEVC() {
+				captions = append([]byte([]string{prefixSEI, suffixSEI}[after]), captions[1:]...)
+			} else {
+				units = slices.Insert(units, len(units)-1, ballast)
+			}
+			k[i].units = slices.Insert(units, len(units)-1+after, captions)
 		}
 	}
 	return b
@@ -99,7 +106,7 @@ const declaredCaptions = `INSTREAM-ID="CC1"`
 
 func readTranscodedHLS(t *testing.T, b *broadcast) []playback {
 	want := []string{"/" + step + "/", declaredCaptions}
-	if b.way.webRTC && b.event.name != "audio starts" {
+	if b.getsAAC() && b.event.name != "audio starts" {
 		want = append(want, "/aac/")
 	}
 	awaitIndex(t, b.livePlaylist(t), want...)
@@ -134,10 +141,17 @@ func readTranscodedLive(t *testing.T, b *broadcast) []playback {
 	return []playback{got}
 }
 
+func readTranscodedRestream(t *testing.T, b *broadcast) []playback {
+	if b.takes[0].isHEVC() {
+		testtool.NotApplicable(t, "a restream has the source's video, and this platform takes only H.264")
+	}
+	return readRestream(t, b)
+}
+
 // restartLoss is how much of a rendition may be missing when the worker has to start another encoder.
 const restartLoss = 2*keyInterval + audioEdge
 
-func (b *broadcast) relaxForTranscoding(d *demands, output string) {
+func (b *broadcast) relaxForTranscoding(t *testing.T, d *demands, output string) {
 	restarts := len(b.takes) - 1
 	if b.event.name == "new format" {
 		restarts = 1
@@ -145,10 +159,34 @@ func (b *broadcast) relaxForTranscoding(d *demands, output string) {
 	if output == live || output == liveHLS {
 		d.skip = time.Duration(restarts) * restartLoss
 	}
-	if restarts > 0 && b.way.webRTC && output != recordedHLS {
+	if restarts > 0 && b.getsAAC() && output != recordedHLS {
 		d.restart = restartLoss
 	}
-	if output == live && !b.way.webRTC { // the audio is in the source's broadcast
+	if output == live && !b.getsAAC() { // the audio is in the source's broadcast
 		d.audioBy = showTime
 	}
+	if output == recordedHLS && transcoded.Required(b.event.audio) { // renditions are live only
+		d.audioBy = showTime
+	}
+	if b.busyMachine && output != recordedHLS && output != clip {
+		b.relaxForBusyWorker(t, d)
+	}
+}
+
+// relaxForBusyWorker leaves a worker time to start its encoders, and excuses the groups that it says it has skipped.
+func (b *broadcast) relaxForBusyWorker(t *testing.T, d *demands) {
+	d.joinBy, d.audioBy = 2*eventTime, max(d.audioBy, 2*eventTime)
+	if strings.Contains(d.log, "groups skipped") {
+		skipped := b.site.skippedGroups(t)
+		t.Logf("the worker has skipped %d groups", skipped)
+		d.skip, d.audioBy = d.skip+time.Duration(skipped)*keyInterval, showTime
+	}
+}
+
+func (s *site) skippedGroups(t *testing.T) (n int) {
+	_, page := get(t.Context(), s.fleet.Transcoder.InternalURL("/metrics"))
+	_, figure, _ := bytes.Cut(page, []byte("\nmoqmesh_transcode_skipped_groups_total "))
+	_, err := fmt.Sscan(string(figure), &n)
+	must(t, err)
+	return n
 }

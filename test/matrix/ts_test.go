@@ -25,29 +25,53 @@ var aacConfig = mpeg4audio.AudioSpecificConfig{Type: mpeg4audio.ObjectTypeAACLC,
 func ticks(d time.Duration) int64 { return int64((d*testpack.Clock + time.Second/2) / time.Second) }
 
 // muxTS returns a function that writes packets as MPEG-TS, in pieces that fit SRT. audio can be nil.
-func muxTS(t *testing.T, to io.Writer, audio codecs.Codec) func(packet) error {
+func muxTS(t *testing.T, to io.Writer, video, audio codecs.Codec) func(packet) error {
 	t.Helper()
 	buffer := bufio.NewWriterSize(to, 7*188)
-	w := &mpegts.Writer{W: buffer, Tracks: []*mpegts.Track{{Codec: &codecs.H264{}}}}
+	w := &mpegts.Writer{W: buffer, Tracks: []*mpegts.Track{{Codec: video}}}
 	if audio != nil {
 		w.Tracks = append(w.Tracks, &mpegts.Track{Codec: audio})
 	}
 	must(t, w.Initialize())
-	_, opus := audio.(*codecs.Opus)
 	return func(p packet) (err error) {
-		switch {
-		case p.video:
-			err = w.WriteH264(w.Tracks[0], ticks(p.pts), ticks(p.dts), p.units)
-		case opus:
-			err = w.WriteOpus(w.Tracks[1], ticks(p.pts), p.units)
+		track := w.Tracks[0]
+		if !p.video {
+			track = w.Tracks[1]
+		}
+		switch track.Codec.(type) {
+		case *codecs.H264:
+			err = w.WriteH264(track, ticks(p.pts), ticks(p.dts), p.units)
+		case *codecs.H265:
+			err = w.WriteH265(track, ticks(p.pts), ticks(p.dts), p.units)
+		case *codecs.Opus:
+			err = w.WriteOpus(track, ticks(p.pts), p.units)
+		case *codecs.AC3:
+			err = w.WriteAC3(track, ticks(p.pts), p.units[0])
+		case *codecs.MPEG1Audio:
+			err = w.WriteMPEG1Audio(track, ticks(p.pts), p.units)
 		default:
-			err = w.WriteMPEG4Audio(w.Tracks[1], ticks(p.pts), p.units)
+			err = w.WriteMPEG4Audio(track, ticks(p.pts), p.units)
 		}
 		return cmp.Or(err, buffer.Flush())
 	}
 }
 
 func aac() codecs.Codec { return &codecs.MPEG4Audio{Config: aacConfig} }
+
+func stereoOpus() codecs.Codec {
+	return &codecs.Opus{Desc: &substructs.OpusAudioDescriptor{ChannelConfigCode: 2}}
+}
+
+// tsCodecs returns the codecs of a take for muxTS.
+func (k take) tsCodecs() (video, audio codecs.Codec) {
+	video = &codecs.H264{}
+	if k.isHEVC() {
+		video = &codecs.H265{}
+	}
+	return video, map[string]codecs.Codec{
+		aacCodec: aac(), "opus": stereoOpus(), "ac-3": &codecs.AC3{SampleRate: 48000, ChannelCount: 1}, "mp2": &codecs.MPEG1Audio{},
+	}[k.codec(false)]
+}
 
 // saveTS writes packets to a new file.
 func saveTS(t *testing.T, all []packet, opus bool) (path string) {
@@ -56,14 +80,23 @@ func saveTS(t *testing.T, all []packet, opus bool) (path string) {
 	if !slices.ContainsFunc(all, func(p packet) bool { return !p.video }) {
 		audio = nil
 	} else if opus {
-		audio = &codecs.Opus{Desc: &substructs.OpusAudioDescriptor{ChannelConfigCode: 2}}
+		audio = stereoOpus()
 	}
 	file, err := os.Create(filepath.Join(t.TempDir(), "media.ts"))
 	must(t, err)
-	write := muxTS(t, file, audio)
+	write := muxTS(t, file, &codecs.H264{}, audio)
 	for _, p := range all {
-		must(t, write(p))
+		must(t, write(p.withSlicesLast()))
 	}
 	must(t, file.Close())
 	return file.Name()
+}
+
+// withSlicesLast moves an SEI unit of H.264 from behind the slice to before it. In MPEG-TS, ffmpeg would begin a frame there.
+func (p packet) withSlicesLast() packet {
+	const sei = 6
+	if last := len(p.units) - 1; p.video && last > 0 && p.units[last][0]&0x1F == sei {
+		p.units = slices.Concat(p.units[:last-1], p.units[last:], p.units[last-1:last])
+	}
+	return p
 }

@@ -92,10 +92,19 @@ func sendRTMP(t *testing.T, b *broadcast, k take) {
 	sets := b.takes[0].firstFrame().units
 	video, audio := &gortmplib.Track{Codec: &codecs.H264{SPS: sets[0], PPS: sets[1]}}, &gortmplib.Track{Codec: &codecs.MPEG4Audio{Config: &aacConfig}}
 	w := &gortmplib.Writer{Conn: c, Tracks: []*gortmplib.Track{video, audio}}
+	switch k.codec(false) {
+	case "":
+		w.Tracks = w.Tracks[:1]
+	case "ulaw":
+		audio.Codec = &codecs.G711{MULaw: true, ChannelCount: 1}
+	}
 	must(t, w.Initialize())
 	b.pace(t, k, func(p packet) error {
 		if p.video {
 			return w.WriteH264(video, p.pts.Round(time.Millisecond), p.dts.Round(time.Millisecond), p.units)
+		}
+		if p.codec == "ulaw" {
+			return w.WriteG711(audio, p.pts.Round(time.Millisecond), p.units[0])
 		}
 		return w.WriteMPEG4Audio(audio, p.pts.Round(time.Millisecond), p.units[0])
 	})
