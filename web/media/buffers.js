@@ -27,8 +27,8 @@ export const works = Source !== undefined;
 /** @param {import("./catalog.js").Rendition} rendition */
 const typeOf = ({ kind, codec }) => `${kind}/mp4; codecs="${codec}"`;
 
-/** @param {import("./catalog.js").Rendition} rendition */
-const playable = (rendition) => rendition.container === "cmaf" && Source.isTypeSupported(typeOf(rendition));
+/** Whether Media Source Extensions take a rendition. @param {import("./catalog.js").Rendition} rendition */
+export const playable = (rendition) => rendition.container === "cmaf" && Source.isTypeSupported(typeOf(rendition));
 
 /** What has to stay in a queue whose media is dropped. @param {Track} track */
 const setupOf = ({ queue, init }) => queue.filter((waiting) => waiting === init || typeof waiting === "string");

@@ -22,7 +22,8 @@ import { listedTracks } from "./records.js";
  * @property {string} label
  * @property {number} [bitrate] in bit/s; 0 = unknown
  * @property {string} [broadcast] the relative path of another broadcast that has the track
- * @property {{ from: string, run: string }} [transcoded] in a transcoder's catalog: the track and the run that it is made of
+ * @property {{ from: string, run: string, fallback?: boolean }} [transcoded] in a transcoder's catalog: the track and the run that it is
+ *   made of; fallback: it is only for a browser that cannot decode that track
  * @property {string} [track] once that is merged into its source's: the name of the transcoder's track
  * @property {string} [language] of audio, as in BCP 47
  * @property {import("./metadata.js").Display} [display] aspect ratio and colour space of video
@@ -101,7 +102,7 @@ function rendition(kind, name, r) {
     hold: Math.min(number(r.jitter) + number(r.delay), LONGEST), label: String(r.label ?? ""),
     language: String(r.language ?? ""), display: displayOf(r), captions: declaredChannels(r.accessibility),
     bitrate: number(r.bitrate), broadcast: String(r.broadcast ?? ""),
-    transcoded: r.transcoded ? { from: String(r.transcoded.from), run: String(r.transcoded.run ?? "") } : undefined,
+    transcoded: r.transcoded ? { from: String(r.transcoded.from), run: String(r.transcoded.run ?? ""), fallback: r.transcoded.fallback === true } : undefined,
   };
 }
 

@@ -194,7 +194,7 @@ export class Screen {
   /** @param {"video" | "audio"} kind @param {string} reason */
   #failed(kind, reason) {
     const { list, now } = kind === "video" ? this.qualities : this.audioTracks;
-    if (this.#engine instanceof codecs.Codecs && buffers.works && list[now]?.container === "cmaf") { // the browser's own player may know more
+    if (this.#engine instanceof codecs.Codecs && buffers.works && list[now] && buffers.playable(list[now])) { // the browser's own player knows more
       this.#decodable = false;
       this.#use(false);
     } else {
