@@ -64,7 +64,8 @@ func TestNoisyNeighbours(t *testing.T) {
 }
 
 func runNeighbours(t *testing.T, seed uint64, low, high clip) {
-	s := startServer(t, "transcode.limits.broadcasts = 2\n"+thumbnailSettings) // the default depends on the number of cores
+	// The default number of slots depends on the cores. The memory holds the ladders of three broadcasts, so the slots run out first.
+	s := startServer(t, "transcode.limits.broadcasts = 2\ntranscode.limits.ffmpeg_total_memory = '192MiB'\n"+thumbnailSettings)
 	calm := startShow(t, s.addAccount(t, "calm"), "show", low)
 	loud := startShow(t, s.addAccount(t, "loud"), "show", high)
 	accounts := make([]*account, len(excesses))
