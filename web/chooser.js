@@ -295,7 +295,10 @@ export class Chooser extends EventTarget {
     this.#reportStalls(link);
     if (this.#pulse.stopped(now)) return { why: "stalled" };
     const silent = link.ping && this.#silent(link);
-    if (link.ping && !link.continuous && !silent) this.#pulse.alive(now);
+    if (link.ping && !link.continuous && !silent) {
+      this.#pulse.alive(now);
+      this.#stalls?.alive(now);
+    }
     if (silent) {
       if (this.#descriptor.relays.some(({ url }) => url !== link.relay.url)) return { why: "silent" };
       this.#unanswered = now;

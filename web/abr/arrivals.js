@@ -17,8 +17,12 @@ export class Arrivals {
   /** When the first frame began to arrive, and the newest group. */
   began = Infinity;
   groupBegan = -Infinity;
-  /** Since when all frames have been late. */
+  /** The timestamp at which the newest group begins, and how long the one before lasted; 0 = unknown. */
+  keyFrame = -Infinity;
+  interval = 0;
+  /** Since when all frames have been late, and when a new frame, or part of one, last arrived. */
   lateSince = Infinity;
+  heard = -Infinity;
   /** When the last two groups were given up. */
   misses = [-Infinity, -Infinity];
   #first = 0; // timestamp
@@ -37,6 +41,8 @@ export class Arrivals {
     if (pts <= this.#newest) return; // reordered, or of a group that was overtaken
     if (this.began > now) [this.began, this.#first] = [now, pts];
     if (now - this.#span > MEMORY) [this.#least, this.#span] = [[Infinity, this.#least[0]], now];
+    if (pts - this.#newest > GAP && now - this.heard >= OUTAGE) this.lateSince = Infinity; // a still picture was not late meanwhile
+    this.heard = now;
     this.#delay = now - pts;
     if (this.lag > MEMORY) this.#least.fill(Infinity);
     this.#least[0] = Math.min(this.#least[0], this.#delay);
@@ -47,6 +53,10 @@ export class Arrivals {
   frame(now, pts, bytes, first) {
     this.receiving(now, pts);
     if (first) this.groupBegan = now;
+    if (first && pts > this.#newest) {
+      this.interval = pts > this.keyFrame && this.keyFrame > -Infinity ? pts - this.keyFrame : 0;
+      this.keyFrame = pts;
+    }
     if (pts - this.#newest <= GAP) this.#duration += Math.max(0, pts - this.#newest);
     else if (first) this.#skipped += Math.max(0, pts - Math.max(this.#newest, this.#first) - (now - Math.max(this.#completed, this.began)));
     if (pts > this.#newest) [this.#newest, this.#completed] = [pts, now];
@@ -59,9 +69,26 @@ export class Arrivals {
     this.misses = [this.misses[1], now];
   }
 
+  /** The frames so far count as on time, and so does the next. */
+  rebase() {
+    this.#least.fill(Infinity);
+    this.lateSince = Infinity;
+  }
+
+  /** For how long frames have kept arriving late, counted from a time on. Frames that were never sent are not late.
+   * @param {number} now @param {number} from */
+  lateFor(now, from) {
+    return now - this.heard < STALL ? this.heard - Math.max(this.lateSince, from) : 0;
+  }
+
+  /** When the fastest frame arrived, less its timestamp. */
+  get offset() {
+    return Math.min(...this.#least);
+  }
+
   /** By how much the newest frame took longer than the fastest. */
   get lag() {
-    return Math.max(0, this.#delay - Math.min(...this.#least));
+    return Math.max(0, this.#delay - this.offset);
   }
 
   /** How much media has arrived. A gap before a group counts only for as long as it took, as between slides. */

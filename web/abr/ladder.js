@@ -1,12 +1,29 @@
 // The video renditions of a broadcast as steps, the best first.
 
-/** Sizes and bitrate are 0 where the catalog does not tell. @typedef {{ name: string, width: number, height: number, bitrate?: number }} Step */
+/** Sizes and bitrate are 0 where the catalog does not tell. broadcast and track are those of a Rendition.
+ * @typedef {{ name: string, width: number, height: number, bitrate?: number, broadcast?: string, track?: string }} Step */
 
 /** Ladders commonly spend bits in proportion to this power of the pixels. TYPICAL is what nothing else is known of. */
 const EXPONENT = 0.75, TYPICAL = { name: "", width: 1280, height: 720, bitrate: 2_500_000 };
 
 /** By how much video may be enlarged before a higher step is worth its bits. */
 const UPSCALE = 1.1;
+
+/** By how much two bitrates of one step differ: catalogs tell the peak so far. */
+const SAME = 1.2;
+
+/** Whether a step's track is in another broadcast, as a transcoder's is. @param {Step} step */
+export function isRemote({ broadcast, track }) {
+  return Boolean(broadcast || track);
+}
+
+/** Whether a step takes no more of a line than another, which may be of another ladder. @param {Step} step @param {Step} limit */
+export function within(step, limit) {
+  if (step.name === limit.name) return true;
+  if (step.height !== limit.height) return step.height < limit.height;
+  if (step.bitrate && limit.bitrate) return step.bitrate <= SAME * limit.bitrate;
+  return isRemote(step) || !isRemote(limit); // a transcoder makes less than its source
+}
 
 /** Sorts the best first. @param {Step} a @param {Step} b */
 export function bestFirst(a, b) {

@@ -14,7 +14,7 @@ export class Link {
   /** Set it to a function that makes the relay answer, such as Session.ping: a dead relay is then left within a second.
    * @type {(() => Promise<unknown>) | undefined} */
   ping;
-  /** Set it for video and audio, whose frames never pause. A relay that has none for 1.5 s is then left even if it
+  /** Set it for a track whose frames never pause, such as audio. A relay that has none for 1.5 s is then left even if it
    * answers pings. */
   continuous = false;
   /** Set it to Session.renew: a new token is then presented in this session, and no other is opened.

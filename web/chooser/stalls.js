@@ -35,6 +35,13 @@ export class Stalls {
     this.#usual = usual + (Math.min(gap, Math.max(GAP, FACTOR * usual)) - usual) / 8;
   }
 
+  /** The relay answers, and the track's frames may be rare: the time since the last one was no stall. @param {number} now */
+  alive(now) {
+    if (this.#last === null) return;
+    this.#watched += now - this.#last;
+    this.#last = now;
+  }
+
   /** No frame is due: the broadcast is over, or paused. */
   idle() {
     this.#last = null;

@@ -1,13 +1,14 @@
 // Plays a broadcast of pictures and sound over the sessions that a chooser hands out.
 
+import { isRemote } from "../abr/ladder.js";
 import { Reception } from "../abr/reception.js";
-import { AdaptiveBitrate } from "../abr/rule.js";
+import { Selection } from "../abr/selection.js";
 import { Bell } from "../broadcast.js";
 import { join } from "../moq.js";
 import { alike } from "./catalog.js";
 import { followCatalog, followTranscoded, subscribeToCatalog } from "./catalogs.js";
-import { Quality } from "./quality.js";
-import { broadcastOf, isRemote, Renditions } from "./renditions.js";
+import { Liveness, nextGroup } from "./liveness.js";
+import { broadcastOf, Renditions } from "./renditions.js";
 import { Sequence } from "./sequence.js";
 
 /** Milliseconds: how far behind the newest a group may be, how long a track that is not there is left alone, and how often
@@ -31,12 +32,13 @@ const RESERVE = { WebTransport: 700, WebSocket: 1000 };
 /** Priorities of subscriptions. Each lower step of video gets one more, so that a trial takes only what is left. */
 const PRIORITY = { audio: 200, video: 128 };
 
-/** Milliseconds for which a track of another broadcast may bring nothing while the audio goes on: at first, and later. */
-const STARTING = 5000, STARVED = 2000;
+/** Milliseconds: for how long after its last frame media counts as arriving, and how long a relay may take to answer a ping. */
+const FLOWING = 2000, ANSWER = 1000;
 
-/** @typedef {{ rendition: import("./catalog.js").Rendition, sequence: Sequence<any>, reception: Reception, close: () => void,
- *   came: number, resumed: number, starved: number, held: (() => void)[] | null }} Playing came: when its last frame did;
- *   resumed: when a subscription began to bring what it had missed; held: what a trial has brought, until the engine takes it */
+/** @typedef {{ rendition: import("./catalog.js").Rendition, sequence: Sequence<any>, reception: Reception, liveness: Liveness,
+ *   close: () => void, came: number, link: import("../chooser/link.js").Link | null, resumed: number, held: (() => void)[] | null }} Playing
+ *   came: when its last frame did; link: over which, while that subscription lasts; resumed: when a subscription began to bring
+ *   what it had missed; held: what a trial has brought, until the engine takes it */
 
 export class Film extends EventTarget {
   #engine;
@@ -47,26 +49,21 @@ export class Film extends EventTarget {
   #renewals = 0; // how often a publisher was forgotten
   #arrival = new Bell(); // rings when the broadcast is announced
   #renditions = new Renditions();
-  #rule = new AdaptiveBitrate();
-  #bytes = 0; // since its last decision
+  #bytes = 0; // since the last choice of a rendition
   #trial = /** @type {Playing | null} */ (null);
   #playing = /** @type {Playing[]} */ ([]); // of a kind, the newest last: those before go on until it has taken over
-  #hidden = document.hidden;
   #paused = false;
   #suspended = false;
   #stamp = /** @type {number | null} */ (null); // of the newest frame, in milliseconds
   #audio = ""; // the name of the track that the viewer has chosen
   #came = -Infinity; // when the last frame did
+  #delivered = /** @type {import("../chooser/link.js").Link | null} */ (null); // the link that it came over
+  #pinged = Infinity; // since when the newest link owes an answer to a ping
   #timer;
-  quality = new Quality();
-  /** Whether the viewer has chosen audio alone. */
-  audioOnly = false;
-  /** Whether the line is too slow for the lowest rendition, or for the one that the viewer has chosen. */
-  slow = false;
+  /** Which video plays, here and in recordings. */
+  quality = new Selection();
   /** The least that the jitter buffer holds, in milliseconds. */
   buffer = 0;
-  /** Tells the size of the player in device pixels, and whether it can be heard. */
-  viewer = () => ({ size: [0, 0], audible: true });
   /** When the relay announced the broadcast; null: it is not live. @type {number | null} */
   announced = null;
   /** Whether it was live, and is no more. */
@@ -76,8 +73,20 @@ export class Film extends EventTarget {
   constructor(engine) {
     super();
     this.#engine = engine;
+    this.quality.hidden = document.hidden;
     this.#timer = setInterval(() => this.#look(), TICK);
   }
+
+  /** Whether the viewer has chosen audio alone. */
+  get audioOnly() { return this.quality.audioOnly; }
+  set audioOnly(audioOnly) { this.quality.audioOnly = audioOnly; }
+
+  /** Tells the size of the player in device pixels, and whether it can be heard. */
+  get viewer() { return this.quality.viewer; }
+  set viewer(viewer) { this.quality.viewer = viewer; }
+
+  /** Whether the line is too slow for the lowest rendition, or for the one that the viewer has chosen. */
+  get slow() { return this.quality.slow; }
 
   /** The qualities of the picture, the best first, and the index of the one that plays. */
   get qualities() {
@@ -149,7 +158,7 @@ export class Film extends EventTarget {
 
   /** The timestamp of the newest frame, in milliseconds; null: nothing comes. */
   get edge() {
-    return this.flows ? this.#stamp : null;
+    return this.#arrives ? this.#stamp : null;
   }
 
   /** The timestamp that is on. The engine counts in those within the frames, which some publishers take from another clock. */
@@ -158,9 +167,15 @@ export class Film extends EventTarget {
     return edge !== null && position !== null && Math.abs(edge - position) < SAME_CLOCK ? position : edge;
   }
 
-  /** Whether anything comes. */
+  /** Whether anything comes, or else the picture is still: video without audio may send nothing then. */
   get flows() {
-    return this.#playing.length > 0 && performance.now() - this.#came < 2000;
+    if (this.#arrives) return true;
+    const link = this.#link, answers = link?.signal.aborted === false && performance.now() - this.#pinged < ANSWER;
+    return answers && !link.continuous && this.#playing.some((p) => p.link === link);
+  }
+
+  get #arrives() {
+    return this.#playing.length > 0 && performance.now() - this.#came < FLOWING;
   }
 
   /** When the picture at a timestamp was taken, in milliseconds since 1970; null: the publisher does not say.
@@ -172,9 +187,9 @@ export class Film extends EventTarget {
 
   /** Nobody looks: pictures stop, the sound goes on. @param {boolean} hidden */
   set hidden(hidden) {
-    this.#hidden = hidden;
+    this.quality.hidden = hidden;
     this.#choose();
-    if (this.#playing.length === 0) this.#link?.idle(); // that no frame comes is no fault of the relay
+    if (this.#playing.length === 0 && !this.#suspended) this.#link?.idle(); // that no frame comes is no fault of the relay
   }
 
   #say(type, detail) {
@@ -185,10 +200,11 @@ export class Film extends EventTarget {
   async play(link, broadcast) {
     const session = await join(link.transport);
     session.goingAway.then(() => link.leave());
-    link.ping = () => session.ping(broadcast);
+    link.ping = () => this.#ping(session, broadcast);
     link.continuous = true;
     link.renew = (token) => session.renew(token);
     this.#link = link;
+    this.#pinged = Infinity;
     this.#session = session;
     this.#broadcast = broadcast;
     this.announced = null;
@@ -225,6 +241,13 @@ export class Film extends EventTarget {
     throw new Error("the relay announces no more");
   }
 
+  /** @param {import("../moq.js").Session} session @param {string} broadcast */
+  async #ping(session, broadcast) {
+    if (session === this.#session) this.#pinged = Math.min(this.#pinged, performance.now());
+    await session.ping(broadcast);
+    if (session === this.#session) this.#pinged = Infinity;
+  }
+
   /** Forgets the publisher. */
   #renew() {
     this.#renewals++;
@@ -240,32 +263,35 @@ export class Film extends EventTarget {
     return this.#renditions.list(performance.now(), kind);
   }
 
+  /** The lowest video that the publisher sends itself. */
+  get #original() {
+    return this.catalog.video.findLast((r) => !isRemote(r));
+  }
+
   /** Plays what is best now of each kind. */
   #choose() {
+    const { list, now } = this.audioTracks, sound = list[now], link = this.#link;
+    if (link) link.continuous = Boolean(sound) || this.#suspended || this.#delivered !== link;
     if (this.#paused || this.#suspended) return this.#leave(() => false);
-    const { list, now } = this.audioTracks, sound = list[now];
-    const ladder = this.#hidden && !this.#engine.needsVideo || this.audioOnly && sound ? [] : this.#list("video");
-    const { play, trial, limited, slow } = this.#decide(ladder), picture = ladder[play];
-    this.slow = slow;
+    const ladder = this.quality.wantsVideo({ needed: this.#engine.needsVideo, audio: Boolean(sound) }) ? this.#list("video") : [];
+    const { play, trial, check, limited } = this.#decide(ladder), picture = ladder[play];
     this.#engine.cushion(this.buffer, limited ? RESERVE[this.#session.kind] : 0);
     if (this.#engine.expect([sound, picture].filter(Boolean))) this.#leave(() => false);
     this.#take("audio", sound);
     this.#take("video", picture, limited || this.#trial !== null);
-    this.#try(ladder[trial]);
+    this.#try(check ?? ladder[trial]);
   }
 
   /** @param {import("./catalog.js").Rendition[]} ladder @returns {import("../abr/rule.js").Decision} */
   #decide(ladder) {
-    const now = performance.now(), bytes = this.#bytes, { fixed } = this.quality, { size, audible } = this.viewer();
+    const now = performance.now(), video = this.#newest("video"), audio = this.#newest("audio");
+    const decision = this.quality.decide(now, {
+      ladder, original: this.#original, bytes: this.#bytes, partial: !this.#engine.needsVideo,
+      video: video?.reception, audio: audio?.reception, trial: this.#trial?.reception,
+    });
     this.#bytes = 0;
-    if (ladder.length === 0) return { play: 0, trial: -1, limited: false, slow: false };
-    const facts = {
-      ladder, size, bytes, audible, partial: !this.#engine.needsVideo,
-      video: this.#newest("video")?.reception, audio: this.#newest("audio")?.reception, trial: this.#trial?.reception,
-    };
-    if (fixed < 0) return this.#rule.decide(now, facts);
-    const play = Math.min(fixed, ladder.length - 1); // the rule still tells whether the line carries it
-    return { ...this.#rule.decide(now, { ...facts, ladder: [ladder[play]], audible: false }), play };
+    if (decision.lagging && video) this.#renditions.failed(now, video.rendition);
+    return decision;
   }
 
   /** @param {"video" | "audio"} kind @param {import("./catalog.js").Rendition} [wanted] none: nothing of the kind
@@ -289,7 +315,16 @@ export class Film extends EventTarget {
   /** @param {import("./catalog.js").Rendition} rendition @returns {Playing} */
   #prepare(rendition) {
     const engine = this.#engine, sequence = new Sequence((frame) => engine.put(rendition, frame));
-    return { rendition, sequence, reception: new Reception(), close() {}, came: -Infinity, resumed: -Infinity, starved: 0, held: null };
+    const liveness = new Liveness((signal) => this.#awaitSource(rendition, sequence.newest, signal));
+    return { rendition, sequence, reception: new Reception(), liveness, close() {}, came: -Infinity, link: null, resumed: -Infinity, held: null };
+  }
+
+  /** Resolves with whether the publisher has gone on without a rendition of another broadcast. Our transcoder keeps its source's
+   * group numbers. @param {import("./catalog.js").Rendition} rendition @param {number} group its newest @param {AbortSignal} signal */
+  async #awaitSource({ kind, track, transcoded }, group, signal) {
+    if (kind === "audio") return true; // it never pauses
+    const source = track ? transcoded?.from : this.#original?.name;
+    return source !== undefined && nextGroup(this.#session, this.#broadcast, source, { after: track ? group : -1, signal });
   }
 
   /** Receives a rendition without playing it. The rule ends that within seconds. @param {import("./catalog.js").Rendition} [rendition] */
@@ -325,6 +360,7 @@ export class Film extends EventTarget {
     if (leaving.includes(this.#trial)) this.#trial = null;
     for (const playing of leaving) {
       playing.close();
+      playing.liveness.reset();
       if (playing.rendition.kind !== "video") continue;
       playing.sequence.close();
       this.#engine.forget(playing.reception);
@@ -358,6 +394,7 @@ export class Film extends EventTarget {
         // not there yet, or no more; whether a track that broke off is gone, the next subscription shows
         if (err?.name !== "BrokenTrackError" && isRemote(rendition) && !over && !link.signal.aborted) this.#renditions.failed(performance.now(), rendition);
       }
+      if (playing.link === link) playing.link = null;
       await Promise.race([announced, new Promise((wake) => { setTimeout(wake, PAUSE); })]);
     }
   }
@@ -384,6 +421,7 @@ export class Film extends EventTarget {
         link.frame();
         this.#say("came", payload.length);
         this.#came = playing.came = performance.now();
+        this.#delivered = playing.link = link;
         const pts = (timestamp / track.timescale) * 1000, first = frames++ === 0;
         this.#stamp = Math.max(this.#stamp ?? 0, pts);
         reception.frame(this.#came, pts, payload.length, first);
@@ -402,11 +440,11 @@ export class Film extends EventTarget {
 
   /** Counts what has arrived, and notices a broadcast that has stopped while ours goes on. @param {number} now @param {Playing} playing */
   #measure(now, playing) {
-    const bytes = playing.reception.poll(now), audio = this.#newest("audio");
+    const { rendition, reception, liveness } = playing, bytes = reception.poll(now), audio = this.#newest("audio");
     this.#bytes += bytes;
-    if (bytes > 0) playing.starved = 0;
-    else if (!audio || now - audio.came < PAUSE) playing.starved += TICK;
-    if (isRemote(playing.rendition) && playing.starved > (playing.came < 0 ? STARTING : STARVED)) this.#renditions.failed(now, playing.rendition);
+    if (bytes > 0) return liveness.reset();
+    if (!isRemote(rendition) || audio && now - audio.came >= PAUSE) return; // without audio it is the line that has stopped
+    if (liveness.quiet(TICK, playing.came >= 0)) this.#renditions.failed(now, rendition);
   }
 
   /** Passes over what is late, and adapts to the line. */

@@ -29,6 +29,10 @@ const WARM_UP = 3000, UNDERRUN = 200, HICCUP = MEMORY * (1 - SHARE);
  * it comes within BACKLOG. */
 const OUTAGE = 1500, BACKLOG = 1500;
 
+/** Milliseconds. While frames have come on time so recently, one that is a LEAP late belongs to a subscription that has to catch up
+ * from an old key frame. */
+const RECENT = 1000;
+
 export class Pace {
   #ways = /** @type {Map<unknown, { at: number, late: number }[]>} */ (new Map());
   #base = Infinity; // the least of what is remembered
@@ -48,7 +52,9 @@ export class Pace {
   /** A frame has come. Returns whether the position has gone back for it. @param {number} now @param {number} pts in milliseconds, as now
    * @param {unknown} [way] the subscription that brought it @param {boolean} [audio] */
   came(now, pts, way, audio = false) {
-    if (this.#base !== Infinity && Math.abs(now - pts - this.#base) > LEAP + this.buffer) this.#forget();
+    const off = this.#base === Infinity ? 0 : now - pts - this.#base, leap = LEAP + this.buffer;
+    if (off > leap && now - this.#came < RECENT && this.#audio.ways.size > 0 && !this.#audio.ways.has(way)) return false;
+    if (Math.abs(off) > leap) this.#forget();
     if (now - this.#came >= OUTAGE) {
       if (now - this.#resumed > MEMORY && now - this.#audio.began > WARM_UP) this.#backlog = now + BACKLOG;
       this.#resumed = now;
@@ -96,8 +102,10 @@ export class Pace {
     this.#base = Math.min(...ways.map((way) => way.least));
     const settled = ways.filter((way) => way.since <= now - SETTLED);
     const counted = settled.length > 0 ? settled : ways, audio = counted.filter((way) => way.audio);
-    const enough = (list) => Math.max(this.hold, this.buffer - WORK, ...list.map((way) => way.slow - this.#base)) + WORK;
-    const needed = enough(audio.length > 0 && now - this.#audio.began > WARM_UP ? audio : counted);
+    const audioLeads = audio.length > 0 && this.reserve > 0; // on a line at its limit, video can be late by most of a group
+    const awaited = (way) => way.audio || !audioLeads || way.slow - this.#base <= OUTAGE;
+    const enough = (list) => Math.max(this.hold, this.buffer - WORK, ...list.filter(awaited).map((way) => way.slow - this.#base)) + WORK;
+    const needed = enough(audioLeads || audio.length > 0 && now - this.#audio.began > WARM_UP ? audio : counted);
     const wanted = Math.max(enough(counted), this.reserve), step = (RELAX * Math.min(passed, 1000)) / 1000, less = this.#target - step;
     this.#target = settled.length === 0 || less > wanted + FAR ? wanted : Math.max(needed, less, Math.min(wanted, this.#target + step));
     return this.#target;

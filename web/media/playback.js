@@ -1,6 +1,7 @@
 // Plays a replay: keeps a clock, chooses the tracks that the recording has at that time, and feeds an engine a little ahead.
 // Times are in milliseconds, as the replay's timelines count them.
 
+import { Arrivals } from "../abr/arrivals.js";
 import { TrackReader } from "./trackreader.js";
 
 /** How far ahead of the clock an engine is fed, and how much has to be there for the clock to start. */
@@ -18,18 +19,17 @@ const PREROLL = 100;
 /** Frames whose timestamps are further from the timeline's are on another clock: the publisher's protocol carried no timestamps. */
 const FOREIGN = 10_000;
 
-const KINDS = /** @type {const} */ (["audio", "video"]);
-
 /** @typedef {import("./replay.js").RecordedTrack} RecordedTrack */
 
-/** What is fed of a kind. begun: the engine is ready for it; from: the position at which it began; fed: the highest time that it has had.
- * @typedef {{ reader: TrackReader, begun: boolean, from: number, fed: number }} Lane */
+/** What is fed of a kind. begun: the engine is ready for it; from: the position at which it began; fed: the highest time that it has had;
+ * joining: it began during playback, and has not caught up yet.
+ * @typedef {{ reader: TrackReader, begun: boolean, from: number, fed: number, joining: boolean }} Lane */
 
 /** What an engine plays by. @typedef {{ readonly position: number, readonly running: boolean }} PlaybackClock */
 
 /** @typedef {object} Options
  * @property {Pick<typeof import("../chooser/clock.js").clock, "now" | "sleep">} clock
- * @property {import("./quality.js").Quality} quality
+ * @property {import("../abr/selection.js").Selection} quality
  * @property {() => string} audioTrack the name of the one that the viewer has chosen
  * @property {(bytes: number) => void} came
  * @property {(rendition: import("./catalog.js").Rendition) => void} failed no track of its kind can be decoded
@@ -48,6 +48,8 @@ export class Playback {
   #skew = /** @type {number | null} */ (null); // what the engine's timestamps are ahead; null = not known yet
   #lanes = /** @type {Map<string, Lane>} */ (new Map()); // by kind
   #coming = /** @type {Map<RecordedTrack, TrackReader>} */ (new Map()); // tracks that are about to take over
+  #trial = /** @type {TrackReader | null} */ (null); // of a higher rendition, which does not play
+  #limited = false; // the line carries less than the player could show
   #rejected = /** @type {Set<string>} */ (new Set()); // codecs
   #loaded = /** @type {number | null} */ (null); // when the frames for a seek were there
   #closed = false;
@@ -132,6 +134,7 @@ export class Playback {
   #stopReading(kept = []) {
     for (const reader of this.#coming.values()) reader.close();
     this.#coming.clear();
+    this.#try(undefined);
     for (const [kind, lane] of this.#lanes) if (!kept.includes(lane) && this.#lanes.delete(kind)) lane.reader.close();
   }
 
@@ -142,32 +145,70 @@ export class Playback {
     return [within(0, 0), within(GAP, 0), within(0, GAP)].find((list) => list.length > 0) ?? [];
   }
 
-  /** @param {"video" | "audio"} kind @param {number} time @returns {RecordedTrack | undefined} */
-  #best(kind, time) {
-    const tracks = this.#candidates(kind, time), { quality, clock, audioTrack } = this.#options;
-    if (kind === "audio") return tracks.find((t) => t.rendition.name === audioTrack()) ?? tracks[0];
-    return tracks[tracks.length > 1 ? quality.choose(clock.now(), tracks.length) : 0];
+  /** @param {number} time @returns {RecordedTrack | undefined} */
+  #audioAt(time) {
+    const tracks = this.#candidates("audio", time);
+    return tracks.find((t) => t.rendition.name === this.#options.audioTrack()) ?? tracks[0];
+  }
+
+  /** Whether the recording has audio at the position, so that it can play without video. */
+  get #hasAudio() {
+    const { position } = this, lane = this.#lanes.get("audio");
+    if (!lane) return this.#audioAt(position) !== undefined;
+    const ending = this.#replay.ended && this.#replay.reached <= position + GAP; // video is not begun for its last frames
+    return lane.fed > position || ending || !(this.#rests(lane) || this.#exhausted(lane));
+  }
+
+  /** Measures the fetches, and has the rule choose among the tracks of video at the position. */
+  #decide() {
+    const { quality, clock } = this.#options, now = clock.now(), audio = this.#hasAudio, partial = !this.#engine.needsVideo;
+    const all = this.#candidates("video", this.position), tracks = quality.wantsVideo({ needed: !partial || !audio, audio }) ? all : [];
+    let bytes = this.#trial?.download.poll(now, 0) ?? 0;
+    for (const reader of this.#coming.values()) bytes += reader.download.poll(now, Infinity);
+    for (const lane of this.#lanes.values()) bytes += lane.reader.download.poll(now, this.#aheadOf(lane));
+    const { play, trial, limited } = quality.decide(now, {
+      ladder: tracks.map((t) => t.rendition), recorded: true, bytes, partial, trial: this.#trial?.download,
+      video: this.#lanes.get("video")?.reader.download, audio: audio ? this.#lanes.get("audio")?.reader.download ?? new Arrivals() : undefined,
+    });
+    this.#limited = limited;
+    if (all.length > 0 && !tracks[play]) this.#replay.timeline(all[0]); // it tells whether the run goes on when its audio stops
+    return { video: tracks[play], step: play, trial: this.#paused ? undefined : tracks[trial] };
   }
 
   /** Reads the best track of each kind, and begins to fetch those that follow a change of format. */
   #choose() {
-    const { position } = this, chosen = KINDS.map((kind) => this.#best(kind, position));
+    const { position } = this, { video, step, trial } = this.#decide(), audio = this.#audioAt(position);
     const resting = [...this.#lanes.values()].filter((lane) => this.#rests(lane));
-    const playing = chosen.flatMap((track) => (track && !resting.some(({ reader }) => reader.track === track) ? track.rendition : []));
+    const playing = [audio, video].flatMap((track) => (track && !resting.some(({ reader }) => reader.track === track) ? track.rendition : []));
     if (this.#engine.expect(playing)) this.#stopReading(resting);
-    KINDS.forEach((kind, i) => {
-      const track = chosen[i], lane = this.#lanes.get(kind), next = this.#best(kind, position + GAP);
-      if (lane?.reader.track !== track) {
-        lane?.reader.close();
-        this.#lanes.delete(kind);
-        if (track) this.#begin(track);
-      }
-      if (next && next !== track && next.start > position && !this.#coming.has(next)) this.#coming.set(next, this.#read(next, next.start));
-    });
+    const later = video ? this.#candidates("video", position + GAP) : [];
+    this.#take("audio", audio, this.#audioAt(position + GAP));
+    this.#take("video", video, later[Math.min(step, later.length - 1)]);
+    this.#try(trial);
     for (const [track, reader] of this.#coming) {
       if (position < track.start + GAP) reader.peek();
       else if (this.#coming.delete(track)) reader.close(); // another quality was chosen
     }
+  }
+
+  /** @param {"video" | "audio"} kind @param {RecordedTrack | undefined} track to read now @param {RecordedTrack | undefined} next soon */
+  #take(kind, track, next) {
+    const lane = this.#lanes.get(kind);
+    if (lane?.reader.track !== track) {
+      lane?.reader.close();
+      this.#lanes.delete(kind);
+      if (track) this.#begin(track);
+    }
+    if (next && next !== track && next.start > this.position && !this.#coming.has(next)) this.#coming.set(next, this.#read(next, next.start));
+  }
+
+  /** Fetches a track without playing it. The rule ends that within seconds. @param {RecordedTrack | undefined} track */
+  #try(track) {
+    if (this.#trial?.track !== track) {
+      this.#trial?.close();
+      this.#trial = track ? this.#read(track, this.position) : null;
+    }
+    this.#trial?.peek();
   }
 
   /** @param {RecordedTrack} track @param {number} time */
@@ -180,8 +221,10 @@ export class Playback {
 
   /** @param {RecordedTrack} track */
   async #begin(track) {
-    const { rendition } = track, from = this.position;
-    const lane = { reader: this.#coming.get(track) ?? this.#read(track, from), begun: false, from, fed: -Infinity };
+    const { rendition } = track, from = this.position, tried = this.#trial?.track === track ? this.#trial : null;
+    const reader = this.#coming.get(track) ?? tried ?? this.#read(track, from);
+    const lane = { reader, begun: false, from, fed: -Infinity, joining: !this.seeking };
+    if (reader === tried) this.#trial = null;
     this.#coming.delete(track);
     this.#lanes.set(rendition.kind, lane);
     try {
@@ -250,6 +293,7 @@ export class Playback {
   #feed(lane) {
     const { reader } = lane, { rendition } = reader.track, position = this.position, skew = this.#skew;
     if (skew === null || !lane.begun) return;
+    if (this.#trails(lane)) reader.catchUp(position);
     for (let frame = reader.peek(); frame && frame.from - skew <= position + FEED && !this.#rests(lane); frame = reader.peek()) {
       if (frame.from - skew >= this.until) break;
       reader.take();
@@ -257,15 +301,24 @@ export class Playback {
       if (rendition.kind === "audio" && frame.to - skew < position - PREROLL) continue;
       this.#engine.put(rendition, /** @type {any} */ (this.#engine.open(rendition, frame.payload, frame.first, this)));
     }
+    lane.joining &&= lane.fed < position + START;
     const exhausted = this.#exhausted(lane);
     if (exhausted) reader.rest();
     if (this.seeking && (exhausted || this.#rests(lane))) this.#engine.rest(rendition);
   }
 
+  /** Whether audio plays on when a lane of video is late, as it does live: after a switch, and on a line at its limit.
+   * @param {Lane} lane */
+  #trails(lane) {
+    const dispensable = lane.reader.track.rendition.kind === "video" && !this.#engine.needsVideo && !this.seeking;
+    return dispensable && (lane.joining || this.#limited) && this.#hasAudio;
+  }
+
   /** Stops the clock while a track has nothing to play, and starts it when all have enough. @param {Lane[]} lanes */
   #pace(lanes) {
     const { position, running } = this, needed = position + (running ? 0 : START);
-    const starved = lanes.filter((lane) => (lane.begun || !running) && !(lane.fed >= needed || this.#exhausted(lane) || lane.begun && lane.reader.peek()));
+    const awaited = lanes.filter((lane) => !this.#trails(lane));
+    const starved = awaited.filter((lane) => (lane.begun || !running) && !(lane.fed >= needed || this.#exhausted(lane) || lane.begun && lane.reader.peek()));
     const ready = lanes.length > 0 && starved.length === 0, now = this.#options.clock.now();
     if (ready) this.#loaded ??= now;
     const sought = this.seeking && ready && (this.#engine.settled || now - Number(this.#loaded) >= SETTLE);
@@ -274,7 +327,6 @@ export class Playback {
     if (running && starved.length > 0) {
       const fed = starved.map((lane) => lane.fed).filter(Number.isFinite);
       this.#at = Math.min(this.#at, ...fed); // a page that was asleep has missed nothing
-      if (fed.length > 0) this.#options.quality.congested(now);
     }
     if (sought) this.#options.changed();
   }

@@ -10,9 +10,6 @@ const FIRST = 4000, LONGEST = 120_000;
 /** @typedef {import("./catalog.js").Rendition} Rendition */
 /** @typedef {import("./catalogs.js").Catalog} Catalog */
 
-/** Whether its track is in another broadcast. @param {Rendition} rendition */
-export const isRemote = ({ broadcast, track }) => Boolean(broadcast || track);
-
 /** The broadcast that has a rendition's track. In hang a reference resolves like a relative URL, and one that leads above the
  * root names nothing: then this throws. @param {Rendition} rendition @param {string} source the broadcast that is played */
 export function broadcastOf({ broadcast, track }, source) {

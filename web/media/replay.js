@@ -1,6 +1,7 @@
 // The recording of one run of a broadcast, which an archive publishes as NAME/.rewind/RUN.hang: its catalog, its timelines
 // and its groups. Times are in milliseconds.
 
+import { bestFirst } from "../abr/ladder.js";
 import { alike, read } from "./catalog.js";
 import { readListing } from "./spans.js";
 import { Timeline } from "./timeline.js";
@@ -105,15 +106,18 @@ export class Replay {
   }
 
   /** Yields the payloads of a group. Throws as Session.fetch does, and when the connection changes.
-   * @param {RecordedTrack} track @param {{ sequence: number }} group @param {AbortSignal} signal */
-  async *fetch({ rendition }, group, signal) {
+   * @param {RecordedTrack} track @param {{ sequence: number }} group @param {AbortSignal} signal
+   * @param {(response: import("../moq.js").Group) => void} answered is called when the group begins to arrive */
+  async *fetch({ rendition }, group, signal, answered) {
     const { session, link } = this.#connected;
     if (this.#awaited.size === 0 && link.served) link.frame(); // from now on the chooser expects frames
     this.#awaited.add(group);
     const { signal: over, release } = either(signal, this.#over.signal);
     try {
       const options = { priority: rendition.kind === "audio" ? 200 : 128, signal: over };
-      for await (const { payload } of await session.fetch(this.path, rendition.name, group.sequence, options)) {
+      const response = await session.fetch(this.path, rendition.name, group.sequence, options);
+      answered(response);
+      for await (const { payload } of response) {
         this.#awaited.add(group);
         link.frame();
         yield payload;
@@ -168,7 +172,7 @@ export class Replay {
       if (!now || typeof timeline !== "string" || !Number.isFinite(startMs)) return [];
       const track = this.tracks.find((t) => alike(t.rendition, now)) ?? { rendition: now }; // readers keep theirs
       return [Object.assign(track, { timeline, start: startMs, end: Number.isFinite(endMs) ? endMs : Infinity })];
-    }).sort((a, b) => b.rendition.height - a.rendition.height);
+    }).sort((a, b) => bestFirst(a.rendition, b.rendition));
   }
 
   /** Hands on the frames of the newest group of a track of JSON, for as long as the connection lasts.

@@ -29,6 +29,11 @@ export class Sequence {
     return this.#next;
   }
 
+  /** The number of the newest group that has come; -1 = none. */
+  get newest() {
+    return this.#groups.at(-1)?.number ?? Math.max(this.#next - 1, -1);
+  }
+
   /** Whether a group that comes is of another publisher. @param {number} now @param {number} number */
   foreign(now, number) {
     while (this.#marks[1]?.at <= now - LATE) this.#marks.shift();

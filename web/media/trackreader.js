@@ -1,10 +1,15 @@
 // Fetches the groups of a recorded track from a time on, a few seconds ahead, and hands out their frames in order. Times are
 // in milliseconds.
 
+import { Download } from "../abr/download.js";
 import { samplesOf } from "./samples.js";
 
 /** How far it fetches ahead, and as how many groups at least and at most. */
 const AHEAD = 6000, FEWEST = 2, MOST = 128;
+
+/** Another group of video is fetched once less than so much is on its way. A relay shares the line equally among fetches, so more
+ * would hold up the frame that is due next, and the audio. */
+const WINDOW = 1000;
 
 /** A first group that lasts so long is fetched alone, so that its picture comes sooner. */
 const ALONE = 200;
@@ -18,17 +23,26 @@ const QUIET = 1000;
 /** @typedef {{ payload: Uint8Array, first: boolean, from: number, to: number }} RecordedFrame first: of its group; from, to: the
  *   timestamps of its first and last sample */
 
-/** @typedef {{ sequence: number, frames: RecordedFrame[], state: "open" | "done" | "missing" }} FetchedGroup */
+/** @typedef {object} FetchedGroup
+ * @property {number} sequence
+ * @property {"open" | "done" | "missing"} state
+ * @property {RecordedFrame[]} frames that have not been taken
+ * @property {RecordedFrame[]} unmeasured frames that came before an earlier group was complete
+ * @property {number} from the timestamp of its first frame; NaN: that has not come
+ * @property {number} arrived how much of its media has come
+ * @property {AbortController} quit */
 
 export class TrackReader {
   /** By how much the timestamps in the frames are ahead of the timeline's; null: no frame has come. @type {number | null} */
   skew = null;
+  /** How its frames arrive. */
+  download = new Download();
   #groups = /** @type {FetchedGroup[]} */ ([]);
   #next = /** @type {number | null} */ (null); // the group to fetch next; null = not looked up yet
   #searching = false;
   #begun = false; // a group has arrived whole
   #heard = { sequence: -1, at: 0 }; // the last frame of the highest group, and when it came
-  #over = new AbortController(); // of the groups
+  #over = new AbortController(); // of the search
   #closed = false;
   #replay;
   #timeline;
@@ -95,6 +109,32 @@ export class TrackReader {
   close() {
     this.#closed = true;
     this.#over.abort();
+    for (const group of this.#groups) group.quit.abort();
+  }
+
+  /** Gives up a group that is still arriving when a later one is due. @param {number} time */
+  catchUp(time) {
+    const [first] = this.#groups;
+    if (first?.state !== "open") return;
+    const due = this.#timeline.groupAt(time);
+    if (due <= first.sequence) return;
+    this.#dropBefore(due);
+    this.#next = Math.max(Number(this.#next), due);
+    this.download.missed(this.#clock.now());
+    this.#measure();
+  }
+
+  /** @param {number} sequence */
+  #dropBefore(sequence) {
+    for (const group of this.#groups) if (group.sequence < sequence) group.quit.abort();
+    this.#groups = this.#groups.filter((group) => group.sequence >= sequence);
+  }
+
+  /** Whether so much video is on its way that another fetch would only compete with it. */
+  get #busy() {
+    if (this.track.rendition.kind !== "video") return false;
+    const { step } = this.#timeline, open = this.#groups.filter(({ state }) => state === "open");
+    return open.reduce((sum, { arrived }) => sum + Math.max(step - arrived, 0), 0) >= WINDOW;
   }
 
   #fill() {
@@ -102,10 +142,11 @@ export class TrackReader {
     if (!last || this.#searching || this.#closed) return;
     this.#next ??= this.#timeline.groupAt(this.#time);
     const most = !this.#begun && step >= ALONE ? 1 : Math.min(Math.max(Math.ceil(AHEAD / step), FEWEST), MOST);
-    while (this.#groups.length < most && this.#next <= last.group) {
-      const group = /** @type {FetchedGroup} */ ({ sequence: this.#next++, frames: [], state: "open" });
+    while (this.#groups.length < most && this.#next <= last.group && !this.#busy) {
+      /** @type {FetchedGroup} */
+      const group = { sequence: this.#next++, state: "open", frames: [], unmeasured: [], from: NaN, arrived: 0, quit: new AbortController() };
       this.#groups.push(group);
-      this.#fetch(group, this.#over.signal);
+      this.#fetch(group, group.quit.signal);
     }
   }
 
@@ -117,9 +158,7 @@ export class TrackReader {
       return;
     }
     if (sequence === this.#timeline.last?.group) return;
-    this.#over.abort();
-    this.#over = new AbortController();
-    this.#groups = [];
+    this.#dropBefore(Infinity);
     this.#searching = true;
     this.#next = sequence + 1;
     this.#next = await this.#replay.firstFrom(this.track, this.#next, this.#over.signal).catch(() => this.#next);
@@ -134,7 +173,7 @@ export class TrackReader {
       const { connection } = this.#replay;
       try {
         let index = 0;
-        for await (const payload of this.#replay.fetch(this.track, group, signal)) {
+        for await (const payload of this.#replay.fetch(this.track, group, signal, (response) => this.download.follow(response))) {
           if (index++ === had) this.#add(group, payload, had++ === 0);
         }
         group.state = "done";
@@ -146,7 +185,9 @@ export class TrackReader {
         else if (!moved) await this.#clock.sleep(PAUSE, signal);
       }
     }
-    if (!signal.aborted) this.#came(0);
+    if (signal.aborted) return;
+    this.#measure();
+    this.#came(0);
   }
 
   /** @param {FetchedGroup} group @param {Uint8Array} payload @param {boolean} first */
@@ -155,7 +196,20 @@ export class TrackReader {
     const times = samplesOf(this.track.rendition, payload, first).map(({ pts }) => pts / 1000);
     if (times.length === 0) return;
     this.skew ??= times[0] - this.#timeline.timeOf(group.sequence);
-    group.frames.push({ payload, first, from: times[0], to: times.reduce((a, b) => Math.max(a, b)) });
+    const frame = { payload, first, from: times[0], to: times.reduce((a, b) => Math.max(a, b)) };
+    if (Number.isNaN(group.from)) group.from = frame.from;
+    group.arrived = Math.max(group.arrived, frame.to - group.from);
+    group.frames.push(frame);
+    group.unmeasured.push(frame);
+    this.#measure();
     this.#came(payload.length);
+  }
+
+  /** Tells the download of the frames that have arrived without a gap. */
+  #measure() {
+    for (const { unmeasured, state } of this.#groups) {
+      for (const { payload, first, to } of unmeasured.splice(0)) this.download.frame(this.#clock.now(), to, payload.length, first);
+      if (state === "open") return;
+    }
   }
 }

@@ -1,6 +1,7 @@
 // Decides whether the player shows the live broadcast or a recording of it, and which. To the page, times are in seconds from
 // the start that the recording had when the player found it; inside they are milliseconds, as positions in the broadcast's timeline.
 
+import { within } from "../abr/ladder.js";
 import { Playback } from "../media/playback.js";
 import { Recordings } from "./recordings.js";
 
@@ -11,11 +12,14 @@ const NEAR = 1500, DRIFT = 5000, ABSENT = 30_000;
 /** Milliseconds for which the viewer is told that a pause has ended at the live edge. */
 const NOTICE = 6000;
 
+/** Milliseconds after a pause in which a recording that proves too much for the line is left for the live broadcast. */
+const PROBATION = 10_000;
+
 /** Runs that are remembered of a broadcast. */
 const MOST = 2000;
 
 /** What it needs of the live broadcast.
- * @typedef {Pick<import("../media/film.js").Film, "announced" | "ended" | "run" | "edge" | "position" | "suspended" | "paused">} Live */
+ * @typedef {Pick<import("../media/film.js").Film, "announced" | "ended" | "run" | "edge" | "position" | "qualities" | "suspended" | "paused">} Live */
 
 /** @typedef {import("../media/playback.js").Options & { run: string }} Options run: the one to play; "" = the newest */
 
@@ -37,6 +41,7 @@ export class Rewind {
   #start = 0; // where a recording begins that plays by itself
   #paused = false;
   #held = /** @type {number | null} */ (null); // where the live broadcast was paused; the recording may lag, or have a gap there
+  #fallback = -Infinity; // until when the recording is on probation; Infinity: the pause has not ended yet
   #resumed = -Infinity; // when a pause last ended at the live edge although there is a recording
   #live;
   #engine;
@@ -100,14 +105,18 @@ export class Rewind {
     return this.playback.finished && !this.#next ? "finished" : this.playback.running ? "running" : "waiting";
   }
 
-  /** A pause keeps the position, if there is a recording. @param {boolean} paused */
+  /** A pause keeps the position, if there is a recording and the line carries it. @param {boolean} paused */
   set paused(paused) {
-    const position = this.#position, onAir = this.#live.announced !== null || this.#live.position !== null;
+    const position = this.#position, onAir = this.#live.announced !== null || this.#live.position !== null, now = this.#options.clock.now();
+    const skips = !paused && !this.playback && this.#held !== null; // the pause has not entered the recording
+    if (!paused && this.#fallback === Infinity) this.#fallback = now + PROBATION;
     this.#paused = paused;
     this.#held = null;
     if (this.playback) this.playback.paused = paused;
-    else if (paused && onAir && position !== null) this.#play(position, true);
+    else if (paused && onAir && position !== null) this.#pauseAt(position);
+    else if (skips && !onAir && position !== null) this.#play(position); // the broadcast has ended meanwhile
     else this.#live.paused = paused;
+    if (skips && onAir) this.#resumed = now;
   }
 
   /** @param {import("../media/film.js").Engine} engine */
@@ -157,11 +166,13 @@ export class Rewind {
 
   /** Returns whether it has left a recording. */
   seekToLive() {
+    this.#held = null;
     if (!this.playback && !this.#pinned) return false;
     this.moved(this.playback?.finished ?? false);
     this.playback?.close();
-    this.playback = this.#playing = this.#held = null;
+    this.playback = this.#playing = null;
     this.#pinned = "";
+    this.#fallback = -Infinity;
     this.#engine.follow(null);
     this.#live.paused = this.#paused;
     this.#live.suspended = false;
@@ -179,6 +190,10 @@ export class Rewind {
       this.#play(Math.min(Math.max(Number(this.#origin) + this.#start * 1000, span[0]), span[1]));
     }
     this.playback?.tick();
+    if (!this.#paused && now < this.#fallback && this.#options.quality.slow && live.announced !== null) {
+      this.seekToLive();
+      this.#resumed = now;
+    }
     const playing = this.#playing, next = this.#next, recordings = this.#recordings;
     if (!playing || this.#pinned) return;
     const finished = this.playback?.finished, absent = now - this.#seen > ABSENT && recordings.connection?.link.signal.aborted === false;
@@ -255,10 +270,27 @@ export class Rewind {
     return (time - Number(this.#origin)) / 1000;
   }
 
+  /** Pauses the live broadcast. That can have lower renditions than its recording: a transcoder's. @param {number} position */
+  #pauseAt(position) {
+    const { list, now } = this.#live.qualities;
+    const recorded = this.#replay?.tracks.filter((t) => t.rendition.kind === "video" && t.end === Infinity).map((t) => t.rendition) ?? [];
+    const belowRecording = (/** @type {import("../abr/ladder.js").Step | undefined} */ step) => (
+      step !== undefined && recorded.length > 0 && !recorded.some((other) => within(other, step))
+    );
+    if (belowRecording(list[now]) && this.#options.quality.excludes(recorded)) {
+      this.#held = position;
+      this.#live.paused = true;
+      return;
+    }
+    this.#play(position, true);
+    if (belowRecording(list.at(-1))) this.#fallback = Infinity;
+  }
+
   /** @param {number} time @param {boolean} [hold] it stays the position until the viewer resumes or seeks */
   #play(time, hold = false) {
     if (!hold) this.moved(false);
     this.#held = hold ? time : null;
+    this.#fallback = -Infinity;
     this.#fresh = false;
     const span = this.#recordings.at(time);
     this.#enter(span, Math.max(time - span.shift, span.from));

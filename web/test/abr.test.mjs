@@ -2,7 +2,7 @@ import assert from "node:assert/strict";
 import process from "node:process";
 import test from "node:test";
 import { Arrivals } from "../abr/arrivals.js";
-import { bestFirst, bestForSize } from "../abr/ladder.js";
+import { bestFirst, bestForSize, within } from "../abr/ladder.js";
 import { AdaptiveBitrate } from "../abr/rule.js";
 import { AUDIO, draw, simulate } from "./line.mjs";
 
@@ -80,6 +80,70 @@ onLines("a trial that begins late in a group, after a worker's death, does not p
     const decisions = simulate(world, death + 7, () => rate, (s) => ({ ladder: s < death ? world.ladder : s < death + 2.5 ? [source] : renamed }));
     return from(decisions, death).every((d) => d.play >= step || d.at < death + 2.5);
   });
+});
+
+/** The longest time in seconds without a new frame of video. */
+function longestFreeze(decisions) {
+  const moments = decisions.filter(({ shown }, i) => i === 0 || i === decisions.length - 1 || shown > decisions[i - 1].shown);
+  return Math.max(...moments.slice(1).map(({ at }, i) => at - moments[i].at));
+}
+
+/** Gives a world the ladder of the slow lines, and a key frame every 8 s. */
+function longGroups(world) {
+  const ladder = [[180, 1000e3], [144, 400e3], [90, 150e3]].map(([height, rate]) => ({ name: `v${height}`, width: 2 * height, height, rate, bitrate: rate }));
+  return Object.assign(world, { ladder, group: 8000, key: 0.03 });
+}
+
+onLines("with a key frame every 8 s, a step down freezes for at most 1.5 s, and ends on the best step that fits", 0.9, (world) => {
+  const narrowed = world.random(10, 18), decisions = simulate(longGroups(world), 60, (s) => (s < narrowed ? wide(world) : 700e3));
+  return longestFreeze(from(decisions, narrowed)) <= 1.5 && from(decisions, 40).every((d) => d.play === 1);
+});
+
+onLines("with a key frame every 8 s, video is back within 3 s of a pause on a narrow line", 0.9, (world) => {
+  const paused = world.random(40, 48), decisions = simulate(longGroups(world), 80, () => 700e3, (s) => ({ paused: s > paused && s < paused + 1 }));
+  return longestFreeze(from(decisions, paused + 1)) <= 3 && from(decisions, paused).every((d) => d.play > 0) && decisions.at(-1).play === 1;
+});
+
+onLines("a still picture changes nothing, even if it was slow to come", 0.95, (world) => {
+  world.still = (pts) => pts % 8000 > 0;
+  world.key = (0.35 * 2000) / world.group; // each takes 0.35 s at twice the bitrate
+  return simulate(world, 60, () => wide(world)).every((d) => d.play === 0 && !d.limited);
+});
+
+/** Lets a worker make all steps but the best. From 10 s on it takes twice as long as it may, and leaves out what it cannot make up. */
+function lateWorker(world) {
+  for (const step of world.ladder.slice(1)) step.track = step.name;
+  return Object.assign(world, { workerLag: (now) => (now < 10_000 ? 0 : Math.min((now - 10_000) / 2, 8000)) });
+}
+
+const smallest = ({ ladder }) => [ladder.at(-1).width, ladder.at(-1).height];
+
+onLines("a late worker is left for the source if the line carries that", 0.95, (world) => {
+  const decisions = simulate(lateWorker(world), 20, () => wide(world), () => ({ size: smallest(world) }));
+  return decisions.some((d) => d.lagging && d.play === 0) && decisions.every((d) => !d.slow);
+});
+
+for (const [name, capacity, facts] of [
+  ["the line does not carry the source", ({ ladder }) => 1.5 * (ladder.at(-1).rate + AUDIO), (world) => ({ size: smallest(world) })],
+  ["the viewer has chosen its rendition", wide, ({ ladder }) => ({ fixed: ladder.length - 1 })],
+  ["the browser cannot decode the source", wide, ({ ladder }) => ({ ladder: ladder.slice(1), original: ladder[0] })],
+]) {
+  onLines(`a late worker is no slow line when ${name}`, 0.9, (world) => {
+    const given = facts(lateWorker(world));
+    return simulate(world, 40, () => capacity(world), () => given).every((d) => !d.slow && !(d.lagging && (given.fixed || given.original)));
+  });
+}
+
+onLines("a line that is too slow for a worker's lowest rendition is still blamed", 0.9, (world) => {
+  const { ladder } = Object.assign(lateWorker(world), { workerLag: undefined });
+  const decisions = simulate(world, 50, (s) => (s < 10 ? wide(world) : 0.6 * ladder.at(-1).rate + AUDIO));
+  return from(decisions, 30).every((d) => d.slow) && decisions.every((d) => !d.lagging);
+});
+
+test("a transcoder's step of its source's size does not vouch for the source", () => {
+  const source = { name: "video", height: 720 }, made = { name: "video.a", track: "video.a", height: 720, bitrate: 2500e3 };
+  const steps = [source, { ...source, bitrate: 6000e3 }, { ...made, name: "video.b" }, { ...source, height: 480 }];
+  assert.deepEqual(steps.map((step) => within(step, made)), [false, false, true, true]);
 });
 
 for (const [name, frames, want] of [

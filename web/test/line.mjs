@@ -29,6 +29,8 @@ export function draw(seed) {
 class Subscription {
   arrivals = new Arrivals();
   frames = [];
+  /** The timestamp of the newest frame that has arrived. */
+  newest = -Infinity;
 
   constructor(now, step, world) {
     Object.assign(this, { step, world, from: now + world.rtt / 2, pts: now - (now % world.group) });
@@ -36,7 +38,9 @@ class Subscription {
 
   produce(now) {
     const { group, interval, random } = this.world, key = this.step.height ? this.world.key : 0;
-    for (; now >= this.from && this.pts <= now; this.pts += interval) {
+    const made = now - (this.step.track ? this.world.workerLag?.(now) ?? 0 : 0);
+    for (; now >= this.from && this.pts <= made; this.pts += interval) {
+      if (key && this.world.still?.(this.pts)) continue;
       const first = this.pts % group === 0, bytes = (this.step.rate / 8000) * ((1 - key) * interval * random(0.6, 1.4) + (first ? key * group : 0));
       if (first && key && this.frames.length > 0) {
         if (this.frames[0].pts < now - 400) this.arrivals.missed(now);
@@ -47,10 +51,12 @@ class Subscription {
   }
 }
 
-/** Plays for some seconds on a line of capacity(second) bit/s, and returns each decision with its second as `at`. */
+/** Plays for some seconds on a line of capacity(second) bit/s, and returns each decision with its second as `at`, and the timestamp
+ * of the newest frame of video so far as `shown`. A world may have workerLag(now), by which steps with a `track` are made late, and
+ * still(pts), which leaves frames of video out. No decision is made while facts(second) has `paused`. */
 export function simulate(world, seconds, capacity, facts = () => ({})) {
-  const rule = new AdaptiveBitrate(), decisions = [], queue = [], flying = [], audio = new Subscription(0, { rate: AUDIO }, world);
-  let video, trial, queued = 0, credit = 0, bytes = 0, jitter = 0;
+  const rule = new AdaptiveBitrate(), decisions = [], queue = [], flying = [];
+  let audio = new Subscription(0, { rate: AUDIO }, world), video, trial, shown = -Infinity, queued = 0, credit = 0, bytes = 0, jitter = 0;
   for (let now = 0; now < seconds * 1000; now += STEP) {
     const rate = capacity(now / 1000) / 8000;
     for (const to of [audio, video, trial].filter(Boolean)) {
@@ -73,14 +79,22 @@ export function simulate(world, seconds, capacity, facts = () => ({})) {
       bytes += size;
       if (last) to.arrivals.frame(now, frame.pts, frame.bytes, frame.first);
       else to.arrivals.receiving(now, frame.pts);
+      if (last) to.newest = Math.max(to.newest, frame.pts);
     }
     if (now % 100 > 0) continue;
+    if (facts(now / 1000).paused) {
+      audio = video = trial = undefined;
+      continue;
+    }
+    audio ??= new Subscription(now, { rate: AUDIO }, world);
+    shown = Math.max(shown, video?.newest ?? shown);
     const all = {
       ladder: world.ladder, size: [0, 0], audible: true, partial: true, bytes, audio: audio.arrivals, video: video?.arrivals, trial: trial?.arrivals, ...facts(now / 1000),
     };
     const decision = rule.decide(now, all), before = [video, trial];
-    [video, trial] = [decision.play, decision.trial].map((i) => all.ladder[i] && (before.find((s) => s?.step === all.ladder[i]) ?? new Subscription(now, all.ladder[i], world)));
-    decisions.push({ at: now / 1000, ...decision });
+    const steps = [all.ladder[decision.play], decision.check ?? all.ladder[decision.trial]];
+    [video, trial] = steps.map((step) => step && (before.find((s) => s?.step === step) ?? new Subscription(now, step, world)));
+    decisions.push({ at: now / 1000, shown, ...decision });
     [bytes, jitter] = [0, world.random(0, world.jitter)];
   }
   return decisions;

@@ -1,7 +1,6 @@
 import assert from "node:assert/strict";
 import test from "node:test";
 import { Pace, Stopwatch } from "../media/pace.js";
-import { Quality } from "../media/quality.js";
 
 test("the delay follows what the slowest of 20 frames takes", () => {
   const pace = new Pace();
@@ -57,20 +56,6 @@ test("a decoder is measured by one frame at a time", () => {
   assert.equal(watch.takes, 28);
 });
 
-test("the quality falls when groups are missed, and rises when none is for long", () => {
-  const quality = new Quality();
-  assert.equal(quality.choose(0, 3), 0);
-  quality.congested(1000);
-  assert.equal(quality.choose(1000, 3), 1);
-  assert.equal(quality.choose(9000, 3), 1);
-  assert.equal(quality.choose(12_000, 3), 0);
-  quality.congested(13_000); // too early
-  assert.equal(quality.choose(13_000, 3), 1);
-  assert.equal(quality.choose(24_000, 3), 1, "the next try waits for longer");
-  quality.fixed = 2;
-  assert.equal(quality.choose(24_000, 3), 2);
-});
-
 /** Plays for 20 s, with frames that arrive at audio(pts) and video(pts), and returns the delay after each 20 ms. */
 function delays(pace, audio, video = audio) {
   const next = { audio: 0, video: 0 };
@@ -102,4 +87,27 @@ test("a publisher that sends in bursts has no outages", () => {
 
 test("the page's buffer holds throughout", () => {
   assert.deepEqual([...new Set(delays(Object.assign(new Pace(), { buffer: 3000 }), stall(2000)))], [3000]);
+});
+
+test("a rendition that catches up from an old key frame does not move the audio", () => {
+  for (const age of [1000, 4000, 7000, 30_000]) {
+    const pace = Object.assign(new Pace(), { reserve: 700 });
+    let position = -Infinity;
+    for (let now = 0, video = 40_000 - age; now < 60_000; now += 20) {
+      pace.came(now, now, "audio", true);
+      if (now < 40_000) pace.came(now, now, "before");
+      else for (; video <= Math.min(40_000 - age + 1.05 * (now - 40_000), now); video += 40) pace.came(now, video, "after");
+      const step = pace.position(now) - position;
+      assert.ok(now < 1000 || Math.abs(step - 20) < 10 && pace.target(now) < 1600, `${age} ms old: moved by ${step} to ${pace.target(now)} at ${now}`);
+      position = pace.position(now);
+    }
+  }
+});
+
+test("audio and video follow a clock that goes back", () => {
+  const pace = new Pace();
+  for (let now = 0; now <= 2000; now += 20) {
+    for (const kind of ["video", "audio"]) pace.came(now, now + (now < 2000 ? 60_000 : 0), kind, kind === "audio");
+  }
+  assert.equal(pace.position(2000), 2000 - 33);
 });

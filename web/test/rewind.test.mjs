@@ -1,7 +1,8 @@
 import assert from "node:assert/strict";
 import test from "node:test";
+import { Arrivals } from "../abr/arrivals.js";
+import { Selection } from "../abr/selection.js";
 import { Bell } from "../broadcast.js";
-import { Quality } from "../media/quality.js";
 import { Timeline } from "../media/timeline.js";
 import { Rewind } from "../player/rewind.js";
 import { describe, formatTime } from "../player/seekbar.js";
@@ -10,6 +11,7 @@ import { stateOf } from "../player/state.js";
 import { WORDS } from "../player/words.js";
 import { Writer } from "../bytes.js";
 import { FakeClock } from "./clock.mjs";
+import { AUDIO, seeded } from "./line.mjs";
 
 /** Milliseconds: the length of a group and of a frame, the first timestamp, and the time that a fetch takes. */
 const GROUP = 2000, FRAME = 250, ZERO = 100_000, RTT = 100;
@@ -25,6 +27,47 @@ function feed(items, more = {}) {
 
 const json = (value) => ({ payload: new TextEncoder().encode(JSON.stringify(value)) });
 
+/** A line that is shared equally among fetches, as a relay does it. rates: of the tracks; heights: of those with video. */
+class FakeLine {
+  rates = { audio: AUDIO, video: 1_200_000, video2: 400_000 };
+  heights = { video: 360, video2: 180 };
+  #transfers = new Set();
+
+  constructor(capacity) {
+    this.capacity = capacity;
+  }
+
+  /** Yields frames as they get through. It is a response, as that of Session.fetch is. */
+  carry(frames, bytes, signal) {
+    const bell = new Bell(), transfer = { received: 0, over: false, bytes, bell };
+    const end = () => { transfer.over = true; this.#transfers.delete(transfer); bell.ring(); };
+    this.#transfers.add(transfer);
+    signal.addEventListener("abort", end);
+    transfer[Symbol.asyncIterator] = async function* () {
+      let sent = 0;
+      for await (const { payload } of frames) {
+        const padded = new Uint8Array(bytes / (GROUP / FRAME));
+        padded.set(payload);
+        for (sent += padded.length; transfer.received < sent && !transfer.over;) await bell.next;
+        signal.throwIfAborted();
+        yield { payload: padded };
+      }
+      end();
+    };
+    return transfer;
+  }
+
+  pass(ms) {
+    let left = (this.capacity * ms) / 8000;
+    [...this.#transfers].sort((a, b) => a.bytes - a.received - (b.bytes - b.received)).forEach((transfer, i, all) => {
+      const share = Math.min(Math.floor(left / (all.length - i)), transfer.bytes - transfer.received);
+      transfer.received += share;
+      left -= share;
+      transfer.bell.ring();
+    });
+  }
+}
+
 /** A relay with one run. tracks: the first and last group of each; lost: groups that are not listed; deleted: those that
  * still are; open: the group of a track that does not end. */
 class FakeSession {
@@ -33,8 +76,8 @@ class FakeSession {
   names = feed([{ name: "r1.hang", live: true }]);
 
   constructor(clock, { tracks = { video: [0, 99], audio: [0, 99] }, ended = true, lost = () => false, deleted = () => false, skew = 0,
-    broadcast = "cam", open = "" }) {
-    Object.assign(this, { clock, tracks, ended, lost, deleted, skew, broadcast, open });
+    broadcast = "cam", open = "", line = null }) {
+    Object.assign(this, { clock, tracks, ended, lost, deleted, skew, broadcast, open, line });
   }
 
   announced(prefix) {
@@ -44,7 +87,8 @@ class FakeSession {
 
   get catalog() {
     const tracks = Object.entries(this.tracks).map(([name, [first, last]]) => [name, {
-      kind: name.slice(0, 5), timeline: `${name}.timeline`, rendition: { codec: name }, startMs: ZERO + first * GROUP,
+      kind: name.slice(0, 5), timeline: `${name}.timeline`, startMs: ZERO + first * GROUP,
+      rendition: { codec: name, codedHeight: this.line?.heights[name], bitrate: this.line?.rates[name] },
       ...(this.ended && { endMs: ZERO + (last + 1) * GROUP - FRAME }),
     }]);
     return json({ replay: { ended: this.ended, tracks: Object.fromEntries(tracks) } });
@@ -81,7 +125,8 @@ class FakeSession {
     await this.clock.sleep(RTT, signal);
     signal.throwIfAborted();
     if (this.lost(sequence, name) || this.deleted(sequence)) throw Object.assign(new Error("no such group"), { name: "NotFoundError" });
-    return this.#frames(name, sequence, signal);
+    const frames = this.#frames(name, sequence, signal);
+    return this.line?.carry(frames, (this.line.rates[name] * GROUP) / 8000, signal) ?? Object.assign(frames, { received: 0, over: true });
   }
 }
 
@@ -135,7 +180,7 @@ class FakeEngine {
   }
   rest({ name }) { this.rested.add(name); }
   steer() {}
-  open(_rendition, payload) { return new DataView(payload.buffer).getUint32(payload.length - 5) & 0x3fffffff; }
+  open(_rendition, payload) { return new DataView(payload.buffer).getUint32(payload.byteOffset) & 0x3fffffff; }
   put({ name }, micros) { (this.got[name] ??= []).push((micros / 1000 - ZERO) / 1000); }
   get video() { return [...this.earlier, this.got].flatMap((got) => got.video ?? []); }
   follow(clock) { Object.assign(this, { clock, earlier: [...this.earlier, this.got], got: {} }); }
@@ -144,14 +189,15 @@ class FakeEngine {
 
 /** A player at a relay. live: what it knows of the live broadcast. */
 async function watching(recording = {}, { pinned: run = "", connecting = 0, ...facts } = {}) {
-  const clock = new FakeClock(), engine = new FakeEngine(), failed = [];
-  const live = { announced: null, ended: false, run: "", edge: null, position: null, ...facts };
-  const rewind = new Rewind(live, engine, { clock, run, quality: new Quality(), audioTrack: () => "", came() {}, changed() {}, failed: (r) => failed.push(r.name) });
+  const clock = new FakeClock(), engine = new FakeEngine(), quality = new Selection(), failed = [];
+  const live = { announced: null, ended: false, run: "", edge: null, position: null, qualities: { list: [], now: -1 }, ...facts };
+  const rewind = new Rewind(live, engine, { clock, run, quality, audioTrack: () => "", came() {}, changed() {}, failed: (r) => failed.push(r.name) });
   const link = { signal: new AbortController().signal, awaits: false, frame() { link.awaits = true; }, idle() { link.awaits = false; } };
   const connect = (session) => rewind.watch({ session, link }, session.broadcast);
   const session = recording.spans ? new FakeArchive(clock, recording) : new FakeSession(clock, recording);
   const pass = async (ms) => {
     for (let t = 0; t < ms; t += RTT) {
+      recording.line?.pass(RTT);
       await clock.pass(RTT);
       rewind.tick();
     }
@@ -159,7 +205,7 @@ async function watching(recording = {}, { pinned: run = "", connecting = 0, ...f
   await pass(connecting);
   connect(session);
   await pass(RTT);
-  return { clock, engine, live, rewind, session, pass, connect, failed, link };
+  return { clock, engine, live, rewind, session, pass, connect, failed, link, quality };
 }
 
 const LIVE = { announced: 0, run: "r1", edge: ZERO + 200_000, position: ZERO + 199_900 };
@@ -405,6 +451,118 @@ test("a track that cannot be decoded is reported, and the other plays", async ()
   await pass(1000);
   assert.deepEqual([failed, rewind.state, engine.got.video], [["video"], "running", undefined]);
 });
+
+const SOURCE = { name: "video", width: 640, height: 360, bitrate: 1_200_000 };
+const LADDER = [SOURCE, { name: "video.a", track: "video.a", width: 320, height: 180, bitrate: 400_000 }];
+
+/** A viewer of the lowest live rendition, on a line of 800 kbit/s. told: the rule has found that the source is too much for it. */
+async function behindNarrowLine(told, ladder = LADDER) {
+  const line = new FakeLine(800_000), player = await watching({ ended: false, tracks: { video: [0, 199], audio: [0, 199] }, line }, LIVE);
+  const video = new Arrivals();
+  for (let now = 0; told && now <= 4000; now += 100) {
+    video.frame(now, now * 0.6, 10_000, now === 0);
+    player.quality.decide(now, { ladder, bytes: 10_000, video, partial: true });
+  }
+  await player.pass(4000);
+  player.live.qualities = { list: ladder, now: ladder.length - 1 };
+  return { ...player, line };
+}
+
+/** Plays on, and returns the seconds for which the clock stood still. */
+async function stalled({ rewind, pass }, ms) {
+  const from = rewind.currentTime;
+  await pass(ms);
+  return ms / 1000 - (rewind.currentTime - from);
+}
+
+test("a pause ends at the live edge, and says so, if the line carries no rendition of the recording", async () => {
+  const { rewind, live, session, pass } = await behindNarrowLine(true);
+  rewind.paused = true;
+  live.edge = live.position = null;
+  await pass(1000);
+  assert.deepEqual([live.paused, rewind.currentTime, rewind.resumedLive], [true, 199.9, false]);
+  rewind.paused = false;
+  assert.deepEqual([live.paused, live.suspended, rewind.resumedLive, session.fetched], [false, false, true, []]);
+  await pass(7000);
+  assert.equal(rewind.resumedLive, false);
+});
+
+test("such a pause keeps the position if the broadcast ends meanwhile", async () => {
+  const { rewind, live, pass } = await behindNarrowLine(true);
+  rewind.paused = true;
+  Object.assign(live, { announced: null, edge: null, position: null });
+  rewind.paused = false;
+  await pass(1000);
+  assert.deepEqual([rewind.state, rewind.resumedLive], ["running", false]);
+});
+
+test("a pause goes on with the recording's audio if the line was too slow for the only rendition", async () => {
+  const player = await behindNarrowLine(true, [SOURCE]), { rewind, engine, quality, pass } = player;
+  rewind.paused = true;
+  await pass(1000);
+  rewind.paused = false;
+  near(await stalled(player, 20_000), 0, 0.01);
+  assert.deepEqual([engine.got.video, quality.slow], [undefined, true]);
+});
+
+test("a pause on a line of unknown capacity tries the recording, and leaves it if it is too much", async () => {
+  for (const [capacity, state] of [[800_000, null], [3_000_000, "running"]]) {
+    const { rewind, line, pass } = await behindNarrowLine(false);
+    line.capacity = capacity;
+    rewind.paused = true;
+    await pass(1000);
+    rewind.paused = false;
+    await pass(6000);
+    assert.deepEqual([rewind.state, rewind.resumedLive], [state, state === null]);
+  }
+});
+
+test("a seek on a line that is known to be too slow plays the audio alone, until the line widens", async () => {
+  const player = await behindNarrowLine(true), { rewind, engine, quality, line, pass } = player;
+  rewind.seek(20);
+  await pass(1000);
+  near(await stalled(player, 30_000), 0, 0.01);
+  assert.deepEqual([engine.got.video, quality.slow], [undefined, true]);
+  line.capacity = 3_000_000;
+  near(await stalled(player, 20_000), 0, 0.01);
+  assert.ok(engine.got.video.at(-1) > 70 && !quality.slow);
+});
+
+for (const [what, tracks, step] of [["its lower rendition", { video2: [0, 99] }, 1], ["audio alone", {}, -1]]) {
+  test(`a recording goes on with ${what} when the line narrows, and its audio is not interrupted`, async () => {
+    for (let seed = 0; seed < 8; seed++) {
+      const random = seeded(seed), line = new FakeLine(random(2e6, 8e6));
+      const player = await watching({ tracks: { video: [0, 99], audio: [0, 99], ...tracks }, line }), { rewind, quality, pass } = player;
+      await pass(random(8000, 12_000));
+      line.capacity = random(650e3, 1000e3);
+      near(await stalled(player, 30_000), 0, 0.01);
+      assert.deepEqual([rewind.playback.choices("video").now, quality.slow], [step, step < 0], `seed ${seed}`);
+      line.capacity = 3e6;
+      near(await stalled(player, 25_000), 0, 0.01);
+      assert.deepEqual([rewind.playback.choices("video").now, quality.slow], [0, false], `seed ${seed}`);
+    }
+  });
+}
+
+test("a line with a fifth to spare plays a recording whole", async () => {
+  const player = await watching({ line: new FakeLine(1.2 * (1_200_000 + AUDIO)) }), { engine, quality, pass } = player;
+  await pass(2000);
+  near(await stalled(player, 40_000), 0, 0.5);
+  assert.deepEqual([engine.got.video, quality.slow], [steps(0, engine.got.video.at(-1)), false]);
+});
+
+for (const wish of ["hidden", "audioOnly"]) {
+  test(`${wish} stops the video of a recording for as long as that has audio`, async () => {
+    const { engine, session, quality, rewind, pass } = await watching({ tracks: { video: [0, 99], audio: [0, 9] } });
+    quality[wish] = true;
+    await pass(1000);
+    session.fetched = [];
+    await pass(15_000);
+    assert.deepEqual(session.fetched.filter((f) => f.startsWith("video")), []);
+    await pass(10_000);
+    assert.ok(engine.got.video.includes(25) && rewind.state === "running");
+  });
+}
 
 const RETURN = { runs: { r1: {}, r2: {} }, spans: [["r1", 0, 3], ["r2", 50, 55], ["r1", 8, 10]] };
 

@@ -31,3 +31,13 @@ test("a pause, a page that sleeps and slow slides are no stalls", () => {
 test("nothing is reported early", () => {
   assert.equal(play(steady(40, 499)), null);
 });
+
+test("a still picture is no stall while the relay answers", () => {
+  const stalls = new Stalls();
+  for (let now = 0; now <= 24_000; now += 100) {
+    stalls.tick(now);
+    if (now % 8000 < 3000) stalls.frame(now);
+    else if (now < 23_000) stalls.alive(now);
+  }
+  assert.deepEqual(stalls.take(), { watched_ms: 24_000, stalls: 1, stalled_ms: 1100 });
+});
