@@ -15,7 +15,7 @@ import (
 func TestSlowLine(t *testing.T) {
 	viewers := testlines.ViewersOf(testlines.OfOne, testlines.ByWebSocket)
 	viewers = append(viewers, testlines.ViewersOf(testlines.OfWorker, testlines.ByWebSocket, testlines.ByWebTransport)...)
-	l := testlines.NewLab(t, testlines.EncodeLadder(t, 3*time.Minute), viewers)
+	l := testlines.NewLab(t, testlines.EncodeLadder(t, 3*time.Minute, 2*time.Second), viewers)
 	worker, alone, transcoded := l.StartWorkers(t), l.Viewers[0], l.Viewers[1:]
 	l.Reshape(testlines.FixedLine(4000))
 	l.Open(t)

@@ -73,11 +73,12 @@ type Lab struct {
 }
 
 // EncodeLadder returns a file with H.264 at 1,000, 400 and 150 kbit/s, which repeats after 8 s, and a steady tone.
-func EncodeLadder(t *testing.T, length time.Duration) string {
+// The interval of its key frames must divide 8 s.
+func EncodeLadder(t *testing.T, length, interval time.Duration) string {
 	t.Helper()
 	loop, path := filepath.Join(t.TempDir(), "loop.mp4"), filepath.Join(t.TempDir(), "ladder.mp4")
 	args := "-loglevel error -f lavfi -i testsrc2=size=320x180:rate=15,noise=alls=25:allf=t -t 8 " +
-		"-c:v libx264 -preset superfast -tune zerolatency,fastdecode -i_qfactor 0.4 -g 30 -sc_threshold 0 -pix_fmt yuv420p"
+		"-c:v libx264 -preset superfast -tune zerolatency,fastdecode -i_qfactor 0.4 -sc_threshold 0 -pix_fmt yuv420p -g " + fmt.Sprint(15*interval.Seconds())
 	for i, step := range []struct {
 		size  string
 		kbits int
@@ -100,7 +101,8 @@ func NewLab(t *testing.T, ladder string, viewers []*Viewer) *Lab {
 		sources[v.Source] = map[string]string{OfThree: "0:v", OfOne: "0:v:0", OfWorker: "0:v:0"}[v.Source]
 	}
 	config := filepath.Join(t.TempDir(), "relay.toml")
-	if err := os.WriteFile(config, []byte(testrelay.NewerConfig(testrelay.Config{Addr: "0.0.0.0:4443", More: "[cluster]\ninternal_peers = [\"127.0.0.1\"]\n"})), 0o600); err != nil {
+	text := testrelay.NewerConfig(testrelay.Config{Addr: "0.0.0.0:4443", Rewind: true, More: "[cluster]\ninternal_peers = [\"127.0.0.1\"]\n"})
+	if err := os.WriteFile(config, []byte(text), 0o600); err != nil {
 		t.Fatal(err)
 	}
 	l.relay = &testrelay.Relay{Addr: "127.0.0.1:4443", Host: l.servers, Process: l.start(t, "moqmesh-relay", config)}

@@ -33,7 +33,7 @@ type Config struct {
 	Key      string   // file of the key for tokens; if set, nothing is public
 	More     string   // further sections of the file
 	Addr     string   // UDP and TCP, chosen by Start
-	rewind   bool     // anybody may read replays
+	Rewind   bool     // anybody may read replays
 	tcp      string   // plain qmux over TCP, chosen by Start
 	unix     string   // the same over a Unix socket, chosen by Start
 }
@@ -104,7 +104,7 @@ func NewerConfig(c Config) string {
 		auth = fmt.Sprintf("key = %q", c.Key)
 	}
 	fmt.Fprintf(&b, "%s[web.http]\nlisten = %q\n[auth]\n%s\n", c.More, c.Addr, auth)
-	if c.rewind {
+	if c.Rewind {
 		b.WriteString("public_subscribe = \"**/.rewind/*\"\n")
 	}
 	if c.Full { // by the least that it does, and for good

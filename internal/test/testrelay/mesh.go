@@ -108,7 +108,7 @@ func (m Mesh) Sorted() []*Node {
 // config is the relay's settings: those of a relay alone, and its links.
 func (m Mesh) config(t *testing.T, r *Node) string {
 	t.Helper()
-	alone := r.Kind.Config(Config{Addr: r.Addr, Versions: r.Plan.Versions, Drain: r.Plan.Drain, rewind: r.Plan.Rewind})
+	alone := r.Kind.Config(Config{Addr: r.Addr, Versions: r.Plan.Versions, Drain: r.Plan.Drain, Rewind: r.Plan.Rewind})
 	if r.Plan.Leaf != "" {
 		return alone
 	}

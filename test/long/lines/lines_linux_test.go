@@ -26,9 +26,20 @@ func mobileLine(kbits int) netpath.Shape {
 	return netpath.Shape{Rate: float64(kbits) * 1000 / 8, Delay: 50 * time.Millisecond, Queue: 48_000, Loss: 0.005}
 }
 
-// TestViewersLines is the benchmark "Slow lines" of bench/README.md. MOQMESH_ROUNDS sets the number of rounds, and
-// MOQMESH_VIEWERS picks viewers by a regular expression.
+// TestViewersLines is the benchmark "Slow lines" of bench/README.md.
 func TestViewersLines(t *testing.T) {
+	shifts := shiftsOf(testlines.ByWebTransport, testlines.ByWebSocket, testlines.ByFirefox, testlines.ByFirefoxESR)
+	shifts = append(shifts, []*testlines.Viewer{
+		{Way: testlines.Unshaped, Source: testlines.OfThree},
+		{Way: testlines.Unshaped, Source: testlines.OfWorker},
+		{Way: testlines.ByHLS, Source: testlines.OfThree},
+	})
+	benchmark(t, 2*time.Second, shifts, lineRound.run)
+}
+
+// benchmark runs each shift of viewers through a round, with a key frame at an interval, and then reports and checks the medians.
+// MOQMESH_ROUNDS sets the number of rounds, and MOQMESH_VIEWERS picks viewers by a regular expression.
+func benchmark(t *testing.T, interval time.Duration, shifts [][]*testlines.Viewer, run func(lineRound, *testing.T)) {
 	rounds, err := strconv.Atoi(cmp.Or(os.Getenv("MOQMESH_ROUNDS"), "1"))
 	if err != nil {
 		t.Fatal(err)
@@ -37,15 +48,17 @@ func TestViewersLines(t *testing.T) {
 	if err != nil {
 		t.Fatal(err)
 	}
-	shifts := newShifts()
 	for i := range shifts {
 		shifts[i] = slices.DeleteFunc(shifts[i], func(v *testlines.Viewer) bool { return !picked.MatchString(v.String()) })
 	}
-	ladder, results := testlines.EncodeLadder(t, 5*time.Minute), new(lineResults)
+	ladder, results := testlines.EncodeLadder(t, 5*time.Minute, interval), new(lineResults)
 	for round := range rounds {
+		age := interval * time.Duration(2*round+1) / time.Duration(2*rounds)
 		for i, viewers := range shifts {
 			if len(viewers) > 0 {
-				t.Run(fmt.Sprintf("round %d.%d", round+1, i+1), func(t *testing.T) { lineRound{testlines.NewLab(t, ladder, viewers), results}.run(t) })
+				t.Run(fmt.Sprintf("round %d.%d", round+1, i+1), func(t *testing.T) {
+					run(lineRound{testlines.NewLab(t, ladder, viewers), results, interval, age}, t)
+				})
 			}
 		}
 	}
@@ -59,26 +72,24 @@ func TestViewersLines(t *testing.T) {
 	}
 }
 
-// newShifts returns the groups of viewers who watch at the same time. More than three pages saturate two slow cores.
+// shiftsOf returns the groups of viewers who watch at the same time. More than three pages saturate two slow cores.
 // Viewers who watch in the same way share a shift, because [lineResults.checkAdaptation] compares them.
-func newShifts() (shifts [][]*testlines.Viewer) {
-	for _, way := range []string{testlines.ByWebTransport, testlines.ByWebSocket, testlines.ByFirefox, testlines.ByFirefoxESR} {
+func shiftsOf(ways ...string) (shifts [][]*testlines.Viewer) {
+	for _, way := range ways {
 		shifts = append(shifts, []*testlines.Viewer{
 			{Way: way, Source: testlines.OfThree},
 			{Way: way, Source: testlines.OfOne},
 			{Way: way, Source: testlines.OfWorker},
 		})
 	}
-	return append(shifts, []*testlines.Viewer{
-		{Way: testlines.Unshaped, Source: testlines.OfThree},
-		{Way: testlines.Unshaped, Source: testlines.OfWorker},
-		{Way: testlines.ByHLS, Source: testlines.OfThree},
-	})
+	return shifts
 }
 
 type lineRound struct {
 	*testlines.Lab
 	results *lineResults
+	// interval is the time between key frames. age is a moment within it, and the rounds spread theirs evenly.
+	interval, age time.Duration
 }
 
 func (r lineRound) run(t *testing.T) {
@@ -115,6 +126,10 @@ func (r lineRound) collect(t *testing.T, phase string, from, to time.Time, recor
 
 func (r lineRound) narrow(t *testing.T, phase string, s netpath.Shape, d time.Duration) {
 	r.Reshape(s)
+	r.measureStalls(t, phase, d)
+}
+
+func (r lineRound) measureStalls(t *testing.T, phase string, d time.Duration) {
 	r.observe(t, phase, d, func(v *testlines.Viewer, seen testlines.Viewing) {
 		r.results.add(phase+": frozen, %", v, 100*seen.Frozen/d.Seconds())
 		r.results.add(phase+": silent, %", v, 100*seen.Silent/d.Seconds())
@@ -181,7 +196,7 @@ func (r lineRound) kill(t *testing.T, worker *testproc.Process) {
 var lineTargets = map[string]float64{
 	"750: frozen, %": 5, "750: silent, %": 2, "380: silent, %": 2, "4,000: best rendition after, s": 20, "outage: silent, s": 2.5,
 	"mobile 850: frozen, %": 5, "mobile 850: silent, %": 2, "mobile 2,500: best rendition after, s": 20,
-	"worker killed: renditions back after, s": 4,
+	"worker killed: renditions back after, s": 4, "pause: frozen, %": 5, "pause: silent, %": 2,
 }
 
 // lineResults has the value of each round, by measure and viewer.
