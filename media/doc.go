@@ -5,7 +5,6 @@
 // It also publishes timed events and messages beside them: see [Writer.Event] and [Writer.Message].
 // [Recorder] goes the other way and makes an MP4 of a broadcast. Nothing here knows a clock: the caller passes the time in.
 //
-// The library mediacommon parses codec parameters. The readers of MP4 and MPEG-TS are our own: the library's reject
-// common files (no edit list, a timecode track, more than 4 GB), allocate what a file claims, and take time quadratic in the size
-// of a frame.
+// The library mediacommon parses codec parameters. The readers of MP4 and MPEG-TS are our own: the library's reject common files
+// (no edit list, a timecode track, more than 4 GB), allocate what a file claims, and take time quadratic in the size of a frame.
 package media

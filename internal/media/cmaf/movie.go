@@ -71,9 +71,15 @@ func (s Style) NewTrack(video bool, timescale uint32, entry []byte) TrackHeader 
 func (s Style) Segment(tracks ...TrackHeader) []byte { return s.segment(tracks, nil) }
 
 // Segment encodes an init segment of ID, Video, Timescale, Language, Entry and Note.
-func (i *Init) Segment() []byte {
+func (i *Init) Segment() []byte { return i.TurnedSegment(identity) }
+
+// TurnedSegment is Segment for pictures that are turned and mirrored as by a matrix. It takes only the first two rows, since the
+// third moves pictures of another size.
+func (i *Init) TurnedSegment(like Matrix) []byte {
+	const twoRows = 6
 	t := repackaged.NewTrack(i.Video, i.Timescale, i.Entry)
 	t.ID, t.Language = i.ID, i.Language
+	copy(t.Placement.Matrix[:twoRows], like[:])
 	return repackaged.segment([]TrackHeader{t}, i.Note)
 }
 

@@ -140,19 +140,8 @@ func (e *Encoder) describeVideo(key Sample, config []byte) error {
 	err := e.describe(catalog.Rendition{Video: true, Codec: "avc1", Description: config}, key.Payload, e.From.Parsed.Timescale)
 	if err == nil {
 		e.config = config
-		copy(orientation(e.Format.Parsed), orientation(e.From.Parsed))
 	}
 	return err
-}
-
-// orientation aliases the first two rows of a track's matrix, which turn and mirror it (ISO/IEC 14496-12, section 8.3.2).
-func orientation(init *cmaf.Init) []byte {
-	const matrixAndSize, twoRows = 36 + 8, 24
-	tkhd := cmaf.Child(init.Trak, "tkhd")
-	if len(tkhd) < matrixAndSize {
-		return nil
-	}
-	return tkhd[len(tkhd)-matrixAndSize:][:twoRows]
 }
 
 // describe sets Format. The init segment is made as for a publisher that sends bare frames.
@@ -163,7 +152,12 @@ func (e *Encoder) describe(r catalog.Rendition, frame []byte, timescale uint32) 
 		return err
 	}
 	t.Parsed.Timescale, t.Parsed.Note = timescale, nil
-	t.Container, t.Init = catalog.CMAF, t.Parsed.Segment()
+	t.Container = catalog.CMAF
+	if r.Video {
+		t.Init = t.Parsed.TurnedSegment(e.From.Parsed.Header().Placement.Matrix)
+	} else {
+		t.Init = t.Parsed.Segment()
+	}
 	if t, err = container.Describe(t.Rendition, nil); err == nil {
 		e.Format = t
 	}
