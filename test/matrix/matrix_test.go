@@ -6,6 +6,7 @@ package matrix
 
 import (
 	"fmt"
+	"path"
 	"strings"
 	"testing"
 
@@ -38,11 +39,11 @@ func round(t *testing.T, n int) (all []*broadcast) {
 
 // play runs broadcasts side by side on one set of programs.
 func play(t *testing.T, all []*broadcast, readers []reader) {
-	startSite(t, all)
+	startSite(t, all, readers...)
 	run, wait := testproc.SideBySide(t, len(all))
 	defer wait()
 	for _, b := range all {
-		run(strings.TrimSuffix(b.name, ".hang"), func(t *testing.T) {
+		run(strings.TrimSuffix(path.Base(b.name), ".hang"), func(t *testing.T) {
 			run, wait := testproc.SideBySide(t, len(readers)+2)
 			run("send", b.send)
 			if b.way.marks {

@@ -42,6 +42,7 @@ var ffmpegReaders = []reader{
 	{output: liveHLS, name: "ffmpeg", read: readLiveHLS},
 	{output: recordedHLS, name: "ffmpeg", read: readRecordedHLS},
 	{output: clip, name: "ffmpeg", read: readClip},
+	{output: apiClip, name: "ffmpeg", read: readAPIClip},
 	{output: restream, name: "ffmpeg", read: readRestream},
 }
 

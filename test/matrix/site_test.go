@@ -8,6 +8,7 @@ import (
 	"io"
 	"net/http"
 	"os"
+	"slices"
 	"strings"
 	"testing"
 
@@ -20,14 +21,18 @@ import (
 type site struct {
 	fleet        *testfleet.Fleet
 	relay        *testrelay.Relay
-	archive, hls string // addresses
+	archive, hls string           // addresses
+	api          *testfleet.Fleet // nil = no output needs it
 	programs     []*testproc.Process
 }
 
-func startSite(t *testing.T, all []*broadcast) {
+func startSite(t *testing.T, all []*broadcast, readers ...reader) {
 	f := testfleet.New(t, testfleet.Options{NoAPI: true})
 	f.StartRelays(t)
 	s := &site{fleet: f, relay: f.Origin.ForClients(t), archive: f.Archive.Addr, hls: f.HLS.Addr}
+	if slices.ContainsFunc(readers, func(r reader) bool { return r.output == apiClip }) {
+		s.startAPI(t, all)
+	}
 	var pushes []string
 	for _, b := range all {
 		b.site, b.platform = s, startPlatform(t)
