@@ -16,7 +16,7 @@ const resource = "thumbnails"
 
 // answer makes a JPEG of a broadcast, or says why it does not.
 func (p *Publisher) answer(ctx context.Context, path string, source *moq.Broadcast) (thumbnail.Header, []byte) {
-	run, jpeg, err := p.make(ctx, share.Account(path), source)
+	run, jpeg, err := p.produce(ctx, share.Account(path), source)
 	if err == nil {
 		p.Made.Add(1)
 		return thumbnail.Header{Run: run}, jpeg
@@ -32,9 +32,9 @@ func (p *Publisher) answer(ctx context.Context, path string, source *moq.Broadca
 	return thumbnail.Header{Refusal: refusal}, nil
 }
 
-// make takes a place in the queue, reads the newest key frame, and renders it when a decoder is free. A source that is slow
-// thus holds no decoder. The place is lost if an account with fewer needs it.
-func (p *Publisher) make(ctx context.Context, account string, source *moq.Broadcast) (run string, jpeg []byte, err error) {
+// produce takes a slot in the queue, reads the newest key frame, and renders it when a decoder is free. A source that is slow
+// thus holds no decoder. The slot is lost if an account with fewer needs it.
+func (p *Publisher) produce(ctx context.Context, account string, source *moq.Broadcast) (run string, jpeg []byte, err error) {
 	ctx, cancel := context.WithTimeoutCause(ctx, thumbnail.Timeout, thumbnail.Busy)
 	defer cancel()
 	ctx, interrupt := context.WithCancelCause(ctx)
@@ -46,9 +46,9 @@ func (p *Publisher) make(ctx context.Context, account string, source *moq.Broadc
 	}()
 	evict := func() { interrupt(thumbnail.Busy) }
 
-	place := p.queue.Lease(account, evict)
-	defer place.Release()
-	if !place.Take(1) {
+	slot := p.queue.Lease(account, evict)
+	defer slot.Release()
+	if !slot.Take(1) {
 		return "", nil, thumbnail.Busy
 	}
 	frame, err := readKeyFrame(ctx, source, p.cfg.Size)
