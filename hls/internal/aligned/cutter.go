@@ -32,23 +32,38 @@ const (
 type Cutter struct {
 	Bytes int64 // of the frames in it
 
+	source     playlist.Segment // as it was at the start
 	track      hlsindex.Track
 	builder    *parts.Builder
 	parameters []byte
 	frames     int
 	lead       int64 // by which video is decoded before it is shown, as the source is
 	end        int64 // of the last frame, in decode time
+	last       int64 // the latest decode time of a frame
 	complete   bool
 }
 
 // NewCutter begins a segment. Offer it the track's frames from the start of the source's group.
 func NewCutter(source playlist.Segment, t hlsindex.Track, init *cmaf.Init, partTarget time.Duration) *Cutter {
 	own := Describe(source, t).Own()
-	return &Cutter{track: t, builder: parts.NewBuilder(init, own, partTarget), parameters: parameterSets(init.EntryBox("avcC")), end: own.DTS}
+	return &Cutter{
+		source: source, track: t, builder: parts.NewBuilder(init, own, partTarget),
+		parameters: parameterSets(init.EntryBox("avcC")), end: own.DTS,
+	}
 }
 
 // Parts returns those that are complete.
 func (c *Cutter) Parts() []parts.Part { return c.builder.Parts }
+
+// Outdated reports whether a takeover has withdrawn frames of the source that the cutter has taken: the segment was cut
+// before them, or has been replaced by one of another run. A new cutter must make it then.
+func (c *Cutter) Outdated(source playlist.Segment) bool {
+	if source.Folder != c.source.Folder || source.File.Sequence != c.source.File.Sequence {
+		return true
+	}
+	cut := source.Next != nil && source.Next.Previous.Cut
+	return cut && c.source.Next == nil && c.frames > 0 && c.last >= Describe(source, c.track).Next.Previous.End
+}
 
 // Offer takes the next frame, which must have one sample.
 func (c *Cutter) Offer(source Source, f hlsindex.Frame, samples []cmaf.Sample) (v Verdict) {
@@ -120,6 +135,7 @@ func (c *Cutter) follows(f hlsindex.Frame, source Source) bool {
 
 func (c *Cutter) add(s cmaf.Sample) Verdict {
 	c.builder.Add([]cmaf.Sample{s})
+	c.last = max(c.last, s.DTS)
 	c.frames, c.Bytes, c.end = c.frames+1, c.Bytes+int64(len(s.Payload)), max(c.end, s.DTS+int64(s.Duration))
 	return Consumed
 }

@@ -37,16 +37,21 @@ func (st *Stream) Answer(ctx context.Context, q message.Request, query string, m
 }
 
 // AwaitRun fails unless the stream has the run that a request names. Another server may have listed the next publisher
-// a moment earlier, so it waits while it has none.
+// a moment earlier, so it waits while it has none, or the archive has that one.
 func (st *Stream) AwaitRun(ctx context.Context, q message.Request) error {
 	if q.Run == "" {
 		return nil
 	}
 	var known bool
-	err := st.Await(ctx, func() bool {
+	decided := func() bool {
 		known = st.hasLocked(q)
 		return known || st.state == following
-	})
+	}
+	err := st.Await(ctx, decided)
+	if err == nil && !known {
+		st.awaitTakeover(ctx, q.Run)
+		err = st.Await(ctx, decided)
+	}
 	switch {
 	case errors.Is(err, errReplaced):
 		return message.ErrDetached
@@ -72,7 +77,7 @@ func (st *Stream) Verify(ctx context.Context, q message.Request) (id string, err
 			x = t.original
 		}
 	}
-	if err == nil && (st.deleted(q.Run) || !x.available(q)) {
+	if err == nil && (st.deleted(ctx, q.Run) || !x.available(ctx, q)) {
 		err = message.ErrNotFound
 	}
 	return id, err
@@ -115,7 +120,7 @@ func (st *Stream) answerVariants(ctx context.Context, may Access) (message.Respo
 	return message.Response{Playlist: text, MaxAge: target / 2, Private: private}, nil
 }
 
-// segmentFinder returns the segment that has the file of a request, with its parts.
+// segmentFinder returns the segment with the number of a request, and its parts.
 type segmentFinder func(context.Context, message.Request) (playlist.Segment, error)
 
 // answer returns a file of the rendition.
@@ -125,16 +130,26 @@ func (x *rendition) answer(
 	switch {
 	case q.Kind == message.MediaPlaylistFile:
 		return x.AnswerPlaylist(ctx, q, query, x.annotateLocked)
-	case x.stream.deleted(q.Run):
+	case x.stream.deleted(ctx, q.Run):
 		return message.Response{}, message.ErrNotFound
 	case q.Kind == message.InitFile:
+		if a, err := x.AnswerInit(q.File); err == nil {
+			return a, nil
+		}
+		x.awaitSpan(ctx, func(uint64) bool { return true })
 		return x.AnswerInit(q.File)
 	}
 	s, err := find(ctx, q)
 	if err != nil {
 		return message.Response{}, err
 	}
-	return message.MediaResponse(s, q), nil
+	if checkFile(s, q) == nil {
+		return message.MediaResponse(s, q), nil
+	}
+	if name, ok := x.otherCut(ctx, s, q); ok {
+		return message.Response{Location: name}, nil
+	}
+	return message.Response{}, message.ErrNotFound
 }
 
 func (x *rendition) annotateLocked(m *playlist.Media) {

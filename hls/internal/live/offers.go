@@ -17,8 +17,10 @@ import (
 
 // This file follows which renditions a transcoder offers for a stream, and lists them. That starts no encoder.
 
-// withdrawnTimeout is how long a transcoded rendition is served without a worker. Then players have to choose another.
-const withdrawnTimeout = 30 * time.Second
+const (
+	// withdrawnTimeout is how long a transcoded rendition is served without a worker. Then players have to choose another.
+	withdrawnTimeout = 30 * time.Second
+)
 
 // offer is a rendition in a transcoder's catalog.
 type offer struct {
@@ -82,13 +84,39 @@ func (st *Stream) madeOfLocked(o offer, id, track string) bool {
 }
 
 // originalLocked returns the rendition that an offer is made of; nil = the current publisher has none.
-func (st *Stream) originalLocked(o offer) *rendition {
-	for _, x := range st.renditions {
-		if x.ReadyLocked() && x.Entry.Video == o.Video && st.madeOfLocked(o, st.id, x.Entry.Name) && st.renditions.Find(o.Transcoded.Name) == nil {
+func (st *Stream) originalLocked(o offer) *rendition { return st.originalOfLocked(o, st.id) }
+
+// formerOriginalLocked is originalLocked for any publisher in the playlists. Players keep choosing among the renditions
+// of index.m3u8 while a worker has yet to follow a takeover.
+func (st *Stream) formerOriginalLocked(o offer) *rendition {
+	for _, s := range slices.Backward(st.spans) {
+		if x := st.originalOfLocked(o, s.Source); x != nil {
 			return x
 		}
 	}
 	return nil
+}
+
+func (st *Stream) originalOfLocked(o offer, run string) *rendition {
+	if st.renditions.Find(o.Transcoded.Name) != nil {
+		return nil
+	}
+	for _, x := range st.renditions {
+		if x.ReadyLocked() && x.Entry.Video == o.Video && st.madeOfLocked(o, run, x.Entry.Name) {
+			return x
+		}
+	}
+	return nil
+}
+
+// awaitOfferedRun waits for a takeover that the worker of a rendition has followed before this server.
+func (st *Stream) awaitOfferedRun(ctx context.Context, name string) {
+	st.Mu.Lock()
+	o, offered := st.transcoding.offers[name]
+	st.Mu.Unlock()
+	if offered {
+		st.awaitTakeover(ctx, o.Transcoded.Run)
+	}
 }
 
 // transcodedVariantsLocked returns the variants that a worker offers now.

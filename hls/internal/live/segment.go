@@ -10,14 +10,16 @@ import (
 	"github.com/moqmesh/moqmesh/hls/internal/playlist"
 	"github.com/moqmesh/moqmesh/hls/internal/upstream"
 	"github.com/moqmesh/moqmesh/internal/media/hlsindex/feed"
+	"github.com/moqmesh/moqmesh/internal/replay"
 )
 
 // segment is the segmentFinder of a rendition that the publisher has.
 func (x *rendition) segment(ctx context.Context, q message.Request) (s playlist.Segment, err error) {
-	sequence, ok := x.sequenceOf(q.Run, q.Media.Sequence)
+	sequence, ok := x.locate(ctx, q)
 	if !ok {
 		return s, message.ErrNotFound
 	}
+	x.awaitSpan(ctx, func(start uint64) bool { return sequence >= start })
 	if s, err = x.AwaitSegment(ctx, sequence, q.Part); errors.Is(err, message.ErrNotFound) {
 		s, err = x.former(sequence)
 	}
@@ -29,11 +31,9 @@ func (x *rendition) segment(ctx context.Context, q message.Request) (s playlist.
 		s.Parts = nil
 	}
 	if s.Parts == nil && !s.Missing {
-		if s.Parts, err = x.load(ctx, s); err != nil {
-			return s, err
-		}
+		s.Parts, err = x.load(ctx, s)
 	}
-	return s, checkFile(s, q)
+	return s, err
 }
 
 // checkFile fails unless a segment has the file of a request.
@@ -49,9 +49,9 @@ func checkFile(s playlist.Segment, q message.Request) error {
 }
 
 // available reports whether the segment of a request is in the playlist, is yet to come, or has only just left.
-func (x *rendition) available(q message.Request) bool {
+func (x *rendition) available(ctx context.Context, q message.Request) bool {
+	sequence, ok := x.locate(ctx, q)
 	x.stream.Mu.Lock()
-	sequence, ok := x.sequenceOfLocked(q.Run, q.Media.Sequence)
 	left := sequence < x.Media.Segments[0].Sequence
 	x.stream.Mu.Unlock()
 	if ok && left {
@@ -87,16 +87,28 @@ func (x *rendition) load(ctx context.Context, s playlist.Segment) ([]parts.Part,
 	return x.Load(ctx, x.loadOne, s)
 }
 
+// loadOne gets a segment from its publisher, or else from its replay. It returns ErrDetached while the publisher may be
+// changing relays, so that the request waits.
 func (x *rendition) loadOne(s playlist.Segment) ([]parts.Part, error) {
 	st := x.stream
 	st.Mu.Lock()
-	from := st.attached
+	span, field, current := x.spanLocked(s.Sequence)
+	attached, mayReturn := st.attached, current && st.state != ended
 	st.Mu.Unlock()
-	if from == nil {
-		return nil, message.ErrNotFound
+	ctx := st.Ctx
+	from, err := st.Host.LookUp(replay.Path(st.Broadcast, span.Run))
+	switch {
+	case current && attached != nil:
+		ctx, from = attached.Ctx, attached.Media
+	case err != nil && mayReturn:
+		return nil, message.ErrDetached
+	case err != nil:
+		return nil, err
 	}
-	made, err := x.fetch(from.Ctx, from.Media, s, upstream.FetchTimeout)
-	if err != nil && from.Ctx.Err() == nil {
+	made, err := upstream.FetchSegment(ctx, from, field, s.Own(), s.Next, upstream.FetchTimeout)
+	if err != nil && (message.Interrupted(err) || ctx.Err() != nil || from.Broadcast.Err() != nil) {
+		return nil, message.ErrDetached
+	} else if err != nil {
 		st.Lost(s.Track, err)
 	}
 	return made, err

@@ -27,9 +27,9 @@ const (
 // errReplaced is why playlists end that the next publisher cannot continue.
 var errReplaced = errors.New("another publisher has the broadcast")
 
-// Serve keeps the playlists up to date until the stream has ended, or ctx has.
-func (st *Stream) Serve(ctx context.Context) {
-	ctx, stop := context.WithCancel(ctx)
+// Serve keeps the playlists up to date until the stream has ended or is stopped.
+func (st *Stream) Serve() {
+	ctx, stop := context.WithCancel(st.Ctx)
 	defer stop()
 	st.Host.Working.Go(func() { feed.Offers(ctx, st.Host.Origin, st.Broadcast, st.setOffer) })
 	var lost time.Time

@@ -38,17 +38,16 @@ func (x *rendition) spanLocked(sequence uint64) (s timeline.Span, field hlsindex
 	return spans[i], x.Field, true
 }
 
-// sequenceOf returns the number that a segment of a run has in the playlist, if it is there at all.
-func (x *rendition) sequenceOf(run string, number uint64) (sequence uint64, ok bool) {
-	x.stream.Mu.Lock()
-	defer x.stream.Mu.Unlock()
-	return x.sequenceOfLocked(run, number)
-}
-
-func (x *rendition) sequenceOfLocked(run string, number uint64) (sequence uint64, ok bool) {
-	s, ok := timeline.Last(x.stream.spans, func(s timeline.Span) bool {
+// spanOfLocked returns the last span of a run that begins no later than one of the run's segments.
+func (x *rendition) spanOfLocked(run string, number uint64) (s timeline.Span, ok bool) {
+	return timeline.Last(x.stream.spans, func(s timeline.Span) bool {
 		return s.Source == run && s.HLS.Starts[x.Field.Name].First <= number
 	})
+}
+
+// sequenceOfLocked returns the number that a segment of a run has in the playlist, if it is there at all.
+func (x *rendition) sequenceOfLocked(run string, number uint64) (sequence uint64, ok bool) {
+	s, ok := x.spanOfLocked(run, number)
 	if !ok {
 		return 0, false
 	}

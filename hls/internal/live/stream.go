@@ -12,6 +12,8 @@ import (
 	"sync/atomic"
 	"time"
 
+	"golang.org/x/sync/singleflight"
+
 	"github.com/moqmesh/moqmesh/hls/internal/message"
 	"github.com/moqmesh/moqmesh/hls/internal/presentation"
 	"github.com/moqmesh/moqmesh/hls/internal/upstream"
@@ -28,9 +30,10 @@ type Indexing struct {
 // Stream is a live broadcast. The mutex of its Base guards the fields from state on, and the renditions.
 type Stream struct {
 	*presentation.Base
-	index Indexing
-	began time.Time
-	heard atomic.Int64 // Unix ns of the last frame; 0 = the broadcast has been off the air since
+	index     Indexing
+	began     time.Time
+	heard     atomic.Int64       // Unix ns of the last frame; 0 = the broadcast has been off the air since
+	timelines singleflight.Group // by run; see archivedTimeline
 
 	state    state                // changed only by enterLocked
 	attached *upstream.Attachment // while it is following

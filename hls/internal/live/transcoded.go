@@ -33,6 +33,7 @@ func (st *Stream) play(ctx context.Context, name string) (*transcodedRendition, 
 	t := st.startTranscoded(name)
 	if t == nil {
 		st.awaitOffers(ctx)
+		st.awaitOfferedRun(ctx, name)
 		if t = st.startTranscoded(name); t == nil {
 			return nil, message.ErrNotFound
 		}
@@ -49,7 +50,7 @@ func (st *Stream) startTranscoded(name string) *transcodedRendition {
 		return t
 	}
 	o, offered := st.transcoding.offers[name]
-	original := st.originalLocked(o)
+	original := st.formerOriginalLocked(o)
 	if !offered || original == nil || st.state == ended {
 		return nil
 	}
@@ -90,7 +91,7 @@ func (t *transcodedRendition) demand(ctx context.Context) {
 
 // segment is the segmentFinder of a transcoded rendition.
 func (t *transcodedRendition) segment(ctx context.Context, q message.Request) (s playlist.Segment, err error) {
-	sequence, ok := t.original.sequenceOf(q.Run, q.Media.Sequence)
+	sequence, ok := t.original.locate(ctx, q)
 	if !ok || q.Media.Encoding == 0 { // the original serves the segments that stand in
 		return s, message.ErrNotFound
 	}
@@ -108,7 +109,7 @@ func (t *transcodedRendition) segment(ctx context.Context, q message.Request) (s
 		s = aligned.Lost(s)
 		s.Parts = s.SilentParts(field)
 	}
-	return s, checkFile(s, q)
+	return s, nil
 }
 
 // fieldLocked returns the targets of the run that has a segment. Its part target was rounded up to video frames, and can exceed

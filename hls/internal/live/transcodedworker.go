@@ -31,6 +31,12 @@ type transcodedWorker struct {
 
 // work holds the playlist's memory until ctx ends.
 func (w *transcodedWorker) work(ctx context.Context) {
+	warming := time.AfterFunc(encoderTimeout, func() { // the original may stand still, as between two publishers
+		w.stream.Mu.Lock()
+		defer w.stream.Mu.Unlock()
+		w.showLocked()
+	})
+	defer warming.Stop()
 	for w.extend(ctx) {
 	}
 	w.unsubscribe()
@@ -92,8 +98,13 @@ func (w *transcodedWorker) extend(ctx context.Context) bool {
 		return false
 	}
 	cutter := w.attempt(ctx)
-	source, ok := w.awaitSource(ctx, nil)
+	outdated := func(s aligned.Source) bool { return cutter != nil && cutter.Outdated(s.Segment) }
+	source, ok := w.awaitSource(ctx, outdated)
 	if !ok {
+		return true
+	}
+	if outdated(source) {
+		w.withdrawParts()
 		return true
 	}
 	s, missing := aligned.Lost(aligned.Describe(source.Segment, w.offer.track())), source.Duration
@@ -115,6 +126,14 @@ func (w *transcodedWorker) extend(ctx context.Context) bool {
 	}
 	w.showLocked()
 	return true
+}
+
+// withdrawParts takes the open segment out of the playlist, as a takeover has done with the original's.
+func (w *transcodedWorker) withdrawParts() {
+	w.stream.Mu.Lock()
+	defer w.stream.Mu.Unlock()
+	w.Media.Open = nil
+	w.publishLocked()
 }
 
 // repairLocked reports a segment of which some time is missing, and returns what to list for it.
@@ -170,10 +189,10 @@ func (w *transcodedWorker) read(ctx context.Context, cutter *aligned.Cutter, gro
 	var held *feed.Frame
 	earliest := time.Now().Add(upstream.RetryPeriod) // frames that are here already are read in any case
 	for {
-		source, ok, changed := w.progress(cutter.Parts())
+		source, ok, changed := w.progress(cutter)
 		arrivals, timeout := in.Frames, (<-chan time.Time)(nil)
 		switch {
-		case !ok:
+		case !ok || cutter.Outdated(source.Segment):
 			return
 		case held != nil:
 			verdict := cutter.Offer(source, held.Frame, held.Media)
@@ -203,11 +222,13 @@ func (w *transcodedWorker) read(ctx context.Context, cutter *aligned.Cutter, gro
 }
 
 // progress lists the parts so far, and returns the original's segment. While that is open, changed is closed when it has grown.
-func (w *transcodedWorker) progress(so []parts.Part) (source aligned.Source, ok bool, changed <-chan struct{}) {
+func (w *transcodedWorker) progress(cutter *aligned.Cutter) (source aligned.Source, ok bool, changed <-chan struct{}) {
 	w.stream.Mu.Lock()
 	defer w.stream.Mu.Unlock()
-	if source, ok = w.sourceLocked(); ok && len(so) > w.Media.OpenParts() && w.ReadyLocked() && w.Media.Next() == w.sequence {
-		w.openLocked(source, w.offer, so)
+	source, ok = w.sourceLocked()
+	grown := len(cutter.Parts()) > w.Media.OpenParts() && w.ReadyLocked() && w.Media.Next() == w.sequence
+	if ok && grown && !cutter.Outdated(source.Segment) {
+		w.openLocked(source, w.offer, cutter.Parts())
 		w.showLocked()
 	}
 	if source.Next == nil {

@@ -1,12 +1,14 @@
 package live
 
 import (
+	"context"
 	"errors"
 	"maps"
 	"slices"
 	"time"
 
 	"github.com/moqmesh/moqmesh/hls/internal/message"
+	"github.com/moqmesh/moqmesh/hls/internal/upstream"
 	"github.com/moqmesh/moqmesh/internal/media/timeline"
 	"github.com/moqmesh/moqmesh/internal/replay"
 )
@@ -69,17 +71,29 @@ func (st *Stream) replayWithdrawnLocked() bool {
 	return false
 }
 
-// deleted reports whether the playlists have an earlier span of a run whose recording has been withdrawn since.
-func (st *Stream) deleted(id string) bool {
+// deleted reports whether the playlists have an earlier span of a run whose recording has been withdrawn since, for
+// longer than it takes to announce it anew.
+func (st *Stream) deleted(ctx context.Context, id string) bool {
+	path, withdrawn := st.withdrawn(id)
+	if !withdrawn {
+		return false
+	}
+	ctx, cancel := context.WithTimeout(ctx, upstream.ReannounceTime)
+	defer cancel()
+	return !st.Host.Appears(ctx, path)
+}
+
+// withdrawn returns the path of the replay of an earlier span's run, if that was recorded and is not announced.
+func (st *Stream) withdrawn(id string) (path string, ok bool) {
 	st.Mu.Lock()
 	defer st.Mu.Unlock()
 	if id == st.id || st.Host.NewestRun(st.Broadcast) == "" { // an archive that is down withdraws everything
-		return false
+		return "", false
 	}
 	s, _ := timeline.Last(st.spans, func(s timeline.Span) bool { return s.Source == id })
-	path := replay.Path(st.Broadcast, s.Run)
+	path = replay.Path(st.Broadcast, s.Run)
 	_, err := st.Host.LookUp(path)
-	return (st.numberer == archiveNumbers || !st.replays[path].IsZero()) && errors.Is(err, message.ErrNotFound)
+	return path, (st.numberer == archiveNumbers || !st.replays[path].IsZero()) && errors.Is(err, message.ErrNotFound)
 }
 
 // HandOver keeps the next owner of a name from continuing the playlists of the former one. passes reports whether a

@@ -11,7 +11,7 @@ import (
 	"github.com/moqmesh/moqmesh/internal/media/hlsindex"
 )
 
-// Response is a successful answer: a playlist, media, or a thumbnail.
+// Response is a successful answer: a playlist, media, a thumbnail, or a redirection.
 type Response struct {
 	Playlist *Document
 	MaxAge   time.Duration // for which caches may keep the playlist
@@ -20,6 +20,7 @@ type Response struct {
 	LateStep int64         // unless it is 0, the first part is decoded late, with this step
 	Private  bool          // the answer depends on the token, even if the broadcast is public
 	Run      string        // of which a thumbnail is; its JPEG is the media
+	Location string        // unless it is "", the name of another file in the same folder, which stands in
 }
 
 // MediaResponse returns the segment, or the part of it, that a request names.

@@ -35,7 +35,7 @@ func (x *Rendition) Await(ctx context.Context, want func(*playlist.Media) bool) 
 		case <-changed:
 		case <-timeout:
 			return m, message.ErrLate
-		case <-x.Of.stopped:
+		case <-x.Of.Ctx.Done():
 			return m, message.ErrStopped
 		case <-ctx.Done():
 			return m, context.Cause(ctx)
@@ -92,7 +92,8 @@ func (x *Rendition) AnswerInit(file string) (message.Response, error) {
 func (x *Rendition) AwaitSegment(ctx context.Context, sequence uint64, part int) (playlist.Segment, error) {
 	m, err := x.Await(ctx, func(m *playlist.Media) bool {
 		next := m.Next()
-		return m.Ended || sequence < next || sequence > next+1 || sequence == next && part >= 0 && part < m.OpenParts()
+		farAhead := sequence > next+1 && x.RecordLocked(sequence) == nil
+		return m.Ended || sequence < next || farAhead || sequence == next && part >= 0 && part < m.OpenParts()
 	})
 	s, ok := m.Listed(sequence)
 	switch {

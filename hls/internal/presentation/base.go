@@ -29,12 +29,12 @@ const IdleTimeout = upstream.StartTimeout + 15*time.Second
 type Base struct {
 	Host      *Host
 	Broadcast string
-	Stop      context.CancelCauseFunc // ends all its work; the server then calls Close
+	Ctx       context.Context         //nolint:containedctx // of all its work, also of loads that requests begin
+	Stop      context.CancelCauseFunc // ends Ctx; the server then calls Close
 
-	path    string // at which the relays announce the broadcast, or the replay of a recording
-	stopped <-chan struct{}
-	memory  *quota.Lease
-	used    atomic.Int64 // Unix ns of the last request
+	path   string // at which the relays announce the broadcast, or the replay of a recording
+	memory *quota.Lease
+	used   atomic.Int64 // Unix ns of the last request
 
 	Mu      sync.Mutex // guards what follows, the renditions, and the type that embeds the Base
 	Changed gate.Gate  // opens when anything that a request may wait for has changed
@@ -50,14 +50,14 @@ type Base struct {
 	events      timedEvents
 }
 
-// NewBase returns a presentation of the broadcast that the relays announce at a path, and the context of its work.
+// NewBase returns a presentation of the broadcast that the relays announce at a path.
 // owner is the stream to which the token of the first request is limited; "" = none.
-func (h *Host) NewBase(broadcast, path, owner string) (*Base, context.Context) {
+func (h *Host) NewBase(broadcast, path, owner string) *Base {
 	ctx, stop := context.WithCancelCause(context.Background())
-	b := &Base{Host: h, Broadcast: broadcast, Stop: stop, path: path, stopped: ctx.Done(), owner: owner}
+	b := &Base{Host: h, Broadcast: broadcast, Ctx: ctx, Stop: stop, path: path, owner: owner}
 	b.memory = h.Cache.Pinned.Lease(share.Account(broadcast), func() { stop(message.ErrFull) })
 	b.Touch()
-	return b, ctx
+	return b
 }
 
 // Common returns the Base of the type that embeds it.
@@ -73,14 +73,7 @@ func (b *Base) Touch() { b.used.Store(time.Now().UnixNano()) }
 func (b *Base) Idle(now time.Time) bool { return now.Sub(time.Unix(0, b.used.Load())) > IdleTimeout }
 
 // Stopped reports whether Stop has been called.
-func (b *Base) Stopped() bool {
-	select {
-	case <-b.stopped:
-		return true
-	default:
-		return false
-	}
-}
+func (b *Base) Stopped() bool { return b.Ctx.Err() != nil }
 
 // CloseLocked frees what a presentation that has stopped holds, and fails the requests that wait.
 func (b *Base) CloseLocked(cause error) {

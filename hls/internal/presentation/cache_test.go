@@ -15,7 +15,7 @@ import (
 // Many viewers of one segment cause one load. The cache keeps within its capacity, and keeps no failure.
 func TestCache(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
-		c, x := NewCache(250), &Rendition{Of: &Base{}}
+		c, x := NewCache(250), &Rendition{Of: &Base{Ctx: t.Context()}}
 		var loads atomic.Int32
 		get := func(sequence uint64, fail error) error {
 			_, err := c.get(t.Context(), cacheKey{rendition: x, sequence: sequence}, 1, time.Minute, func() ([]parts.Part, error) {

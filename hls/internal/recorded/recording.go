@@ -52,9 +52,9 @@ func New(base *presentation.Base, id string) *Recording {
 	return &Recording{Base: base, ID: id, span: timeline.First("", id, id), views: make(map[viewKey]*view)}
 }
 
-// Serve keeps the playlists up to date until the replay is gone or ctx ends, and then stops the recording.
-func (r *Recording) Serve(ctx context.Context) {
-	err := cmp.Or(r.follow(ctx), message.ErrNotFound)
+// Serve keeps the playlists up to date until the replay is gone, which stops the recording, or until it is stopped.
+func (r *Recording) Serve() {
+	err := cmp.Or(r.follow(r.Ctx), message.ErrNotFound)
 	r.Mu.Lock()
 	defer r.Mu.Unlock()
 	if !r.Stopped() {

@@ -75,6 +75,12 @@ func (s *Service) ServeHTTP(w http.ResponseWriter, r *http.Request) {
 
 // send writes an answer, or nothing if it returns an error.
 func (s *Service) send(w http.ResponseWriter, r *http.Request, q message.Request, grant auth.Grant, a message.Response) error {
+	if a.Location != "" { // no cache keeps this: another server has the file itself
+		w.Header().Set("Location", a.Location)
+		w.Header().Set("Cache-Control", "no-store")
+		w.WriteHeader(http.StatusTemporaryRedirect)
+		return nil
+	}
 	body, compressed := bodyOf(a, r)
 	end, err := s.sending.begin(w, share.Account(q.Broadcast), body)
 	if err != nil {

@@ -26,7 +26,6 @@ import (
 // served is a live stream or a recording.
 type served interface {
 	Common() *presentation.Base
-	Serve(context.Context)
 	Sweep(now time.Time)
 	Close(cause error)
 	Check() error
@@ -81,18 +80,19 @@ func (s *Service) findStream(q message.Request) (*live.Stream, error) {
 		found.Touch()
 		return found, nil
 	}
-	base, ctx, slot, err := s.newBase(q, q.Broadcast)
+	base, slot, err := s.newBase(q, q.Broadcast)
 	if err != nil {
 		return nil, err
 	}
 	st := live.New(base, live.Indexing{Own: s.cfg.Index.Own, Target: s.cfg.Index.Target, Part: s.cfg.Index.Part})
 	s.streams[q.Broadcast] = append(s.streams[q.Broadcast], st)
 	s.host.Working.Go(func() {
-		st.Serve(ctx)
+		st.Serve()
 		s.supersede(st)
-		<-ctx.Done()
-		s.reportFault(st, context.Cause(ctx))
-		s.retire(st, slot, context.Cause(ctx))
+		<-st.Ctx.Done()
+		cause := context.Cause(st.Ctx)
+		s.reportFault(st, cause)
+		s.retire(st, slot, cause)
 		remove(&s.mu, s.streams, st.Broadcast, st)
 	})
 	return st, nil
@@ -112,15 +112,15 @@ func (s *Service) findRecording(q message.Request) (*recorded.Recording, error) 
 			return r, nil
 		}
 	}
-	base, ctx, slot, err := s.newBase(q, key.path())
+	base, slot, err := s.newBase(q, key.path())
 	if err != nil {
 		return nil, err
 	}
 	r := recorded.New(base, key.run)
 	s.recordings[key] = append(s.recordings[key], r)
 	s.host.Working.Go(func() {
-		r.Serve(ctx)
-		cause := context.Cause(ctx)
+		r.Serve()
+		cause := context.Cause(r.Ctx)
 		s.retire(r, slot, cause)
 		if message.Interrupted(cause) { // requests begin it anew; see reappears
 			time.Sleep(upstream.ReannounceTime)
@@ -133,18 +133,18 @@ func (s *Service) findRecording(q message.Request) (*recorded.Recording, error) 
 }
 
 // newBase admits a presentation of what the relays announce at a path. It takes one of the slots.
-func (s *Service) newBase(q message.Request, path string) (*presentation.Base, context.Context, *quota.Lease, error) {
+func (s *Service) newBase(q message.Request, path string) (*presentation.Base, *quota.Lease, error) {
 	if _, err := s.host.LookUp(path); err != nil { // nobody is evicted for a broadcast that does not exist
-		return nil, nil, nil, err
+		return nil, nil, err
 	}
-	base, ctx := s.host.NewBase(q.Broadcast, path, q.Stream)
+	base := s.host.NewBase(q.Broadcast, path, q.Stream)
 	slot := s.slots.Lease(share.Account(q.Broadcast), func() { base.Stop(message.ErrFull) })
 	if !slot.Take(1) {
 		base.Stop(message.ErrFull)
 		base.CloseLocked(message.ErrFull) // nobody else has it
-		return nil, nil, nil, message.ErrFull
+		return nil, nil, message.ErrFull
 	}
-	return base, ctx, slot, nil
+	return base, slot, nil
 }
 
 // reportFault logs why a presentation has stopped, if its source is to blame.

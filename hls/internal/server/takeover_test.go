@@ -76,10 +76,13 @@ func (w *world) marked(mark byte, change ...func(*encoder)) *encoder {
 }
 
 // air puts an encoder on the air as "cam", until off is called.
-func (e *encoder) air(p path) (off func()) {
+func (e *encoder) air(p path) (off func()) { return e.airAt(e.origin, p) }
+
+// airAt is air for another relay than the world's.
+func (e *encoder) airAt(origin *moq.Origin, p path) (off func()) {
 	b := e.relay(e.b, p)
 	synctest.Wait()
-	announcement := e.origin.Publish("cam", b)
+	announcement := origin.Publish("cam", b)
 	return func() {
 		announcement.Withdraw()
 		b.Close(moq.ErrClosed)

@@ -153,6 +153,22 @@ func TestTranscodedOnDemand(t *testing.T) {
 	})
 }
 
+// A player may select a rendition at any time, also while its worker still has the previous publisher.
+func TestTranscodedRenditionStartsAfterATakeover(t *testing.T) {
+	simulate(t, func(w *world) {
+		primary, standby, s := w.marked('a'), w.marked('b'), w.server()
+		off := primary.air(path{})
+		primary.transcode("first")
+		standby.playAndClose(12 * time.Second)
+		primary.play(5 * time.Second)
+		url := w.videoURL(s, "cam")
+		off()
+		standby.air(path{})
+		time.Sleep(time.Second)
+		w.demand(s, w.listedFiles(s, url))
+	})
+}
+
 // TestNoStandInOfAnotherCodec: a decoder of the rendition could not play the source's segments.
 func TestNoStandInOfAnotherCodec(t *testing.T) {
 	simulate(t, func(w *world) {

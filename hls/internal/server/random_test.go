@@ -1,0 +1,188 @@
+package server
+
+import (
+	"fmt"
+	"math/rand/v2"
+	"net/http"
+	"slices"
+	"strings"
+	"sync"
+	"testing"
+	"time"
+
+	"github.com/moqmesh/moqmesh/internal/test/hlscheck"
+	"github.com/moqmesh/moqmesh/internal/test/testtool"
+)
+
+// TestRandomEvents has publishers, relays, servers, workers and the archive come and go. After each event, the
+// invariants of all streams and recordings hold, each server has the files that it lists, and a URL has one content.
+// While the archive stays, each server also has the segments of the publishers that any other lists.
+func TestRandomEvents(t *testing.T) {
+	for seed := range testtool.Rounds(2, 6, 300) {
+		t.Run(fmt.Sprint(seed), func(t *testing.T) {
+			simulate(t, func(w *world) {
+				x := newShow(w, rand.New(rand.NewPCG(uint64(seed), 7)), seed%2 == 0)
+				defer x.close()
+				for time.Since(x.began) < showLength-10*time.Second && !t.Failed() {
+					time.Sleep(ms(1000 + 50*x.random.IntN(50)))
+					x.step()
+					x.check()
+				}
+			})
+		})
+	}
+}
+
+const showLength = 45 * time.Second
+
+// show is a broadcast with two encoders, and the servers at two relays.
+type show struct {
+	*world
+	random  *rand.Rand
+	began   time.Time
+	steady  bool // the archive never stops
+	folder  string
+	archive func() // stops it; nil = it is down
+
+	encoders []*encoder
+	current  *encoder
+	off      func() // takes the current encoder from the archive's relay
+	worker   *worker
+	edges    []*edge
+	servers  []*Service
+	bodies   sync.Map // by URL
+}
+
+func newShow(w *world, random *rand.Rand, steady bool) *show {
+	x := &show{world: w, random: random, began: time.Now(), steady: steady, folder: w.TempDir()}
+	x.archive = w.archive(x.folder)
+	x.encoders = []*encoder{w.marked('a'), w.marked('b')}
+	x.current = x.encoders[0]
+	x.off = x.current.air(path{})
+	for _, e := range x.encoders {
+		e.playAndClose(showLength)
+	}
+	for range 2 {
+		g := w.edge()
+		g.switchTo(x.current)
+		x.edges, x.servers = append(x.edges, g), append(x.servers, g.server())
+	}
+	time.Sleep(ms(3025)) // events fall between frames
+	x.check()
+	return x
+}
+
+func (x *show) close() {
+	if x.archive != nil {
+		x.archive()
+	}
+}
+
+func (x *show) step() {
+	i := x.random.IntN(len(x.edges))
+	switch event := x.random.IntN(8); {
+	case event < 3:
+		x.takeOver(i)
+	case event == 3:
+		x.note("relay %d loses the broadcast for a while", i)
+		x.edges[i].off()
+		time.Sleep(ms(50 * x.random.IntN(60)))
+		x.check(i)
+		x.edges[i].switchTo(x.current)
+	case event == 4:
+		x.note("server %d restarts", i)
+		x.servers[i].Drain()
+		x.servers[i] = x.edges[i].server()
+	case event == 5 && x.worker == nil:
+		x.note("a worker starts")
+		x.startWorker()
+	case event == 5:
+		x.note("the worker dies")
+		x.worker.kill()
+		x.worker = nil
+	case x.steady:
+	case x.archive != nil:
+		x.note("the archive stops")
+		x.archive()
+		x.archive = nil
+	default:
+		x.note("the archive starts")
+		x.archive = x.world.archive(x.folder)
+	}
+}
+
+// takeOver changes the publisher at one relay, then at the archive's, and then at the other.
+func (x *show) takeOver(first int) {
+	x.note("a takeover, at relay %d first", first)
+	x.current = x.encoders[1-slices.Index(x.encoders, x.current)]
+	x.edges[first].switchTo(x.current)
+	time.Sleep(ms(50 * x.random.IntN(8)))
+	x.off()
+	x.off = x.current.air(path{})
+	time.Sleep(ms(50 * x.random.IntN(8)))
+	var viewer sync.WaitGroup
+	defer viewer.Wait()
+	if x.steady {
+		listed := x.sourceFiles(x.servers[first])
+		viewer.Go(func() { x.demand(x.servers[1-first], listed) })
+	}
+	time.Sleep(ms(50))
+	x.edges[1-first].switchTo(x.current)
+	if x.worker != nil { // it follows the new publisher
+		time.Sleep(ms(50 * x.random.IntN(20)))
+		x.worker.kill()
+		x.startWorker()
+	}
+}
+
+func (x *show) startWorker() { x.worker = x.current.transcode(fmt.Sprint("w", x.random.Uint32())) }
+
+func (x *show) note(format string, args ...any) {
+	x.Logf("%v: %s", time.Since(x.began), fmt.Sprintf(format, args...))
+}
+
+// sourceFiles returns the URLs of what a server lists of the publishers' own renditions.
+func (x *show) sourceFiles(s *Service) []string {
+	urls := x.renditionURLs(s)
+	video := urls[slices.IndexFunc(urls, func(url string) bool { return strings.Contains(url, "/video/") })]
+	return slices.Concat(x.listedFiles(s, video), x.listedFiles(s, strings.Replace(video, "/video/", "/audio/", 1)))
+}
+
+// check has viewers of all renditions at all servers, except at those that lack the broadcast.
+func (x *show) check(lacking ...int) {
+	var viewers sync.WaitGroup
+	for i, s := range x.servers {
+		x.checkInvariants(s)
+		if slices.Contains(lacking, i) {
+			continue
+		}
+		for _, url := range x.renditionURLs(s) {
+			viewers.Go(func() { x.read(s, url) })
+		}
+		if x.steady {
+			x.read(s, x.videoURL(s, "cam/.rewind"))
+		}
+		if x.steady && lacking == nil {
+			x.demand(x.servers[1-i], x.sourceFiles(s))
+		}
+	}
+	viewers.Wait()
+}
+
+// read demands that a playlist keeps the rules of HLS, and that its server has its files.
+func (x *show) read(s *Service, url string) {
+	status, text := getter(s)(x.ctx, url)
+	p, err := hlscheck.Parse(string(text))
+	if status != http.StatusOK || err != nil {
+		x.Errorf("%s: status %d, %v", url, status, err)
+		return
+	}
+	if wrong := p.Check(); len(wrong) > 0 {
+		x.Errorf("%s: %q\n%s", url, wrong, text)
+	}
+	for _, file := range filesIn(url, p) {
+		if status, _ := x.sameBytes(s, &x.bodies)(x.ctx, file); status != http.StatusOK {
+			x.Errorf("%s is listed, and has the status %d", file, status)
+		}
+	}
+}
