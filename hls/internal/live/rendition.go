@@ -13,6 +13,7 @@ import (
 	"github.com/moqmesh/moqmesh/internal/media/catalog"
 	"github.com/moqmesh/moqmesh/internal/media/events"
 	"github.com/moqmesh/moqmesh/internal/media/hlsindex"
+	"github.com/moqmesh/moqmesh/internal/timing"
 )
 
 // rendition is a sliding playlist with parts. The mutex of the stream guards it.
@@ -22,6 +23,7 @@ type rendition struct {
 	references []string // the other broadcasts whose tracks it has had; it only grows
 
 	unfinished unfinished
+	listedAt   time.Time // when the newest part of the open segment was listed
 	reached    position  // of the last frame
 	advanced   gate.Gate // opens when reached or the playlist changes
 }
@@ -104,8 +106,24 @@ func (x *rendition) list(r *hlsindex.Record, so []parts.Part) {
 	if len(so) > x.Media.OpenParts() {
 		s := x.segmentLocked(r, nil)
 		s.Parts = so
-		x.Media.Open = []playlist.Segment{s}
+		x.Media.Open, x.listedAt = []playlist.Segment{s}, time.Now()
 		x.publishLocked()
+	}
+}
+
+// partSpacing is the least time between two versions of a playlist, if the second one adds parts to a segment and ends
+// it. If that arrives while the Web Worker of hls.js 1.7 parses the part before, hls.js can skip the rest of the
+// segment, and stall at the hole. A short last part is ready at just that moment. The next part takes a whole part
+// target, so the wait delays nothing else.
+func partSpacing(m *playlist.Media) time.Duration { return m.PartTarget / 2 }
+
+// awaitSpacing waits until a complete segment may be listed, or ctx ends; see partSpacing.
+func (x *rendition) awaitSpacing(ctx context.Context, s playlist.Segment) {
+	x.stream.Mu.Lock()
+	listed, wait := x.Media.OpenParts(), partSpacing(&x.Media)-time.Since(x.listedAt)
+	x.stream.Mu.Unlock()
+	if listed > 0 && len(s.Parts) > listed && wait > 0 {
+		_ = timing.Sleep(ctx, wait) // the segment is complete, and is listed in any case
 	}
 }
 

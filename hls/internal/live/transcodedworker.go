@@ -111,6 +111,7 @@ func (w *transcodedWorker) extend(ctx context.Context) bool {
 	if cutter != nil {
 		s, missing = cutter.Finish(source.Segment)
 	}
+	w.awaitSpacing(ctx, s)
 	w.stream.Mu.Lock()
 	defer w.stream.Mu.Unlock()
 	if s = w.placeLocked(s); !source.Gap() {
@@ -229,6 +230,7 @@ func (w *transcodedWorker) progress(cutter *aligned.Cutter) (source aligned.Sour
 	grown := len(cutter.Parts()) > w.Media.OpenParts() && w.ReadyLocked() && w.Media.Next() == w.sequence
 	if ok && grown && !cutter.Outdated(source.Segment) {
 		w.openLocked(source, w.offer, cutter.Parts())
+		w.listedAt = time.Now()
 		w.showLocked()
 	}
 	if source.Next == nil {

@@ -222,6 +222,7 @@ func (w *worker) extend(ctx context.Context, r *hlsindex.Record) error {
 			return err
 		}
 	}
+	w.awaitSpacing(ctx, s)
 	w.stream.Mu.Lock()
 	defer w.stream.Mu.Unlock()
 	w.making.Release()
