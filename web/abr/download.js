@@ -18,8 +18,15 @@ export class Download extends Arrivals {
   /** A frame has arrived, and so have all before it.
    * @param {number} now @param {number} pts @param {number} bytes @param {boolean} first of its group */
   frame(now, pts, bytes, first) {
+    const { groupBegan } = this;
     super.frame(now, pts, bytes, first);
+    this.groupBegan = groupBegan; // see due
     this.#reach = Math.max(this.#reach, pts);
+  }
+
+  /** A group is about to play. That is the moment for a trial, however long ago the group arrived. @param {number} now */
+  due(now) {
+    this.groupBegan = now;
   }
 
   /** Returns the bytes that have arrived since the last call. @param {number} now @param {number} ahead how much is buffered */

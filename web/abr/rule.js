@@ -137,12 +137,12 @@ export class AdaptiveBitrate {
     if (recorded && !previous.recorded && previous.tooMuch) this.#ceiling = below(previous.tooMuch);
     if (recorded !== previous.recorded) this.#strain.last = -Infinity;
     if (!video || isChosen(facts) || !ladder.some(({ name }) => name === this.#postponed?.step.name)) this.#postponed = null;
-    if (recorded) return;
-    if (video) this.#keyFrames.observe(video, audio);
-    else if (previous.recorded || now - previous.at >= INTERRUPTED) this.#resume(now, facts);
+    if (video && !recorded) this.#keyFrames.observe(video, audio);
+    if (!video && (recorded !== previous.recorded || !recorded && now - previous.at >= INTERRUPTED)) this.#resume(now, facts);
   }
 
-  /** Live video begins again, on a line that was last seen to carry the ceiling. @param {number} now @param {Facts} facts */
+  /** Video begins again, live or in a recording, on a line that was last seen to carry the ceiling.
+   * @param {number} now @param {Facts} facts */
   #resume(now, facts) {
     const at = this.#allowed(facts);
     if (!this.#ceiling || isChosen(facts) || at >= facts.ladder.length - 1) return;

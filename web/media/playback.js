@@ -206,7 +206,7 @@ export class Playback {
   #try(track) {
     if (this.#trial?.track !== track) {
       this.#trial?.close();
-      this.#trial = track ? this.#read(track, this.position) : null;
+      this.#trial = track ? this.#read(track, this.position + FEED) : null;
     }
     this.#trial?.peek();
   }
@@ -297,6 +297,7 @@ export class Playback {
     for (let frame = reader.peek(); frame && frame.from - skew <= position + FEED && !this.#rests(lane); frame = reader.peek()) {
       if (frame.from - skew >= this.until) break;
       reader.take();
+      if (frame.first) reader.download.due(this.#options.clock.now());
       lane.fed = Math.max(lane.fed, frame.to - skew);
       if (rendition.kind === "audio" && frame.to - skew < position - PREROLL) continue;
       this.#engine.put(rendition, /** @type {any} */ (this.#engine.open(rendition, frame.payload, frame.first, this)));

@@ -544,6 +544,18 @@ for (const [what, tracks, step] of [["its lower rendition", { video2: [0, 99] },
   });
 }
 
+test("a recording steps up at a key frame, so the higher rendition has nothing to catch up", async () => {
+  for (let seed = 0; seed < 8; seed++) {
+    const random = seeded(seed), line = new FakeLine(random(650e3, 1000e3));
+    const { rewind, engine, pass } = await watching({ tracks: { video: [0, 99], video2: [0, 99], audio: [0, 99] }, line });
+    await pass(random(10_000, 20_000));
+    line.capacity = 3e6;
+    engine.got = {};
+    for (let i = 0; i < 250 && !engine.got.video; i++) await pass(RTT);
+    near(engine.got.video[0], rewind.currentTime, 0.8);
+  }
+});
+
 test("a line with a fifth to spare plays a recording whole", async () => {
   const player = await watching({ line: new FakeLine(1.2 * (1_200_000 + AUDIO)) }), { engine, quality, pass } = player;
   await pass(2000);
