@@ -50,12 +50,13 @@ export class Renditions {
     this.#failed.clear();
   }
 
-  /** A transcoder's video adds steps. Its audio only stands in for a track that the browser does not decode.
+  /** A transcoder's video adds steps. Its audio and its fallbacks only stand in for a track that the browser does not decode.
    * @param {"video" | "audio"} kind @returns {Rendition[]} */
   #merged(kind) {
     const own = this.source[kind], run = this.source.run ?? "";
     const madeFrom = (/** @type {Rendition} */ r) => (this.transcoded?.[kind] ?? [])
-      .filter(({ transcoded }) => transcoded?.from === r.name && transcoded.run === run).map((made) => ({ ...made, track: made.name, captions: r.captions }));
+      .filter(({ transcoded }) => transcoded?.from === r.name && transcoded.run === run && (!transcoded.fallback || this.rejected.has(r.codec)))
+      .map((made) => ({ ...made, track: made.name, captions: r.captions }));
     if (kind === "video") return [...own, ...own.flatMap(madeFrom)].sort(bestFirst);
     return own.map((r) => {
       const [copy] = this.rejected.has(r.codec) ? madeFrom(r) : [];

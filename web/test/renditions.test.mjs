@@ -20,6 +20,17 @@ test("a transcoder adds the steps that are made of this run's tracks", () => {
   assert.deepEqual(merged().list(0, "video").map((r) => `${broadcastOf(r, "cam")} ${r.name}`), ["cam video", "cam/.transcode.hang 360p.a", "cam/.transcode.hang 144p.a"]);
 });
 
+test("its fallback only stands in for video that cannot be played", () => {
+  const renditions = Object.assign(new Renditions(), {
+    source: read({ run: "r1", video: { renditions: { video: { codec: "hvc1", codedHeight: 720, bitrate: 500_000 } } } }),
+    transcoded: read({ video: { renditions: { "720p.a": { ...step(720, { ...made, fallback: true }), bitrate: 2_500_000 }, "144p.a": step(144, made) } } }),
+  });
+  const names = () => renditions.list(0, "video").map((r) => r.name);
+  assert.deepEqual(names(), ["video", "144p.a"]);
+  renditions.rejected.add("hvc1");
+  assert.deepEqual(names(), ["720p.a", "144p.a"]);
+});
+
 test("its AAC only stands in for Opus that cannot be played", () => {
   const renditions = merged(), audio = () => renditions.list(0, "audio").map((r) => [r.name, r.track, r.codec, r.language]);
   assert.deepEqual(audio(), [["audio", undefined, "opus", "de"]]);
