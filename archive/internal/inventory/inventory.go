@@ -8,6 +8,7 @@ import (
 	"strings"
 	"time"
 
+	"github.com/moqmesh/moqmesh/archive/internal/recorder"
 	"github.com/moqmesh/moqmesh/archive/internal/store"
 	"github.com/moqmesh/moqmesh/internal/controlapi/apitypes"
 	"github.com/moqmesh/moqmesh/internal/replay"
@@ -56,7 +57,7 @@ func isLive(run *store.Run) bool { return !run.Ended() && !run.Provenance().Paus
 func describe(id string, run *store.Run) entry {
 	s := apitypes.RunSummary{ID: id, Broadcast: strings.ToValidUTF8(run.Broadcast, "\uFFFD"), Run: run.ID, Live: isLive(run), First: run.Started().UTC(), Last: run.Started().UTC()}
 	if e := run.Extent(); e.Bytes > 0 {
-		s.First, s.Last, s.Bytes = time.UnixMilli(e.First).UTC(), time.UnixMilli(run.LastFrame()).UTC(), e.Bytes
+		s.First, s.Last, s.Bytes = time.UnixMilli(e.First).UTC(), time.UnixMilli(recorder.LastFrame(run)).UTC(), e.Bytes
 	}
 	return entry{s, partsOf(run, s)}
 }

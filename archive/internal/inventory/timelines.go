@@ -50,9 +50,10 @@ func measure(run *store.Run, stored apitypes.RunSummary, spans []timeline.Span) 
 		}
 		return part
 	}
-	// Spans have no dates. The run's newest frame has one, and its other frames arrived at the pace of their timestamps.
+	// Spans have no dates. The run's newest media has one, and its other frames arrived at the pace of their timestamps.
+	newest := time.UnixMilli(run.LastMedia()).UTC()
 	arrival := func(timestamp time.Duration) time.Time {
-		return stored.Last.Add(-min(end-timestamp, stored.Last.Sub(stored.First))).Truncate(time.Millisecond)
+		return newest.Add(-min(end-timestamp, newest.Sub(stored.First))).Truncate(time.Millisecond)
 	}
 	var length time.Duration
 	for _, s := range spans {

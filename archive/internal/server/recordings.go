@@ -9,6 +9,7 @@ import (
 	"strings"
 	"time"
 
+	"github.com/moqmesh/moqmesh/archive/internal/recorder"
 	"github.com/moqmesh/moqmesh/archive/internal/replays"
 	"github.com/moqmesh/moqmesh/archive/internal/store"
 	"github.com/moqmesh/moqmesh/internal/controlapi/apitypes"
@@ -120,7 +121,7 @@ func describe(run *store.Run) apitypes.Recording {
 	e := run.Extent()
 	entry := apitypes.Recording{
 		Broadcast: run.Broadcast, Run: run.ID, Path: replay.Path(run.Broadcast, run.ID), Live: !run.Ended(),
-		First: time.UnixMilli(e.First).UTC(), Last: time.UnixMilli(run.LastFrame()).UTC(), Bytes: e.Bytes, Unreadable: run.Unreadable(),
+		First: time.UnixMilli(e.First).UTC(), Last: time.UnixMilli(recorder.LastFrame(run)).UTC(), Bytes: e.Bytes, Unreadable: run.Unreadable(),
 	}
 	if from, to, ok := run.Span(); ok {
 		zero := run.Zero()

@@ -137,3 +137,33 @@ func TestLengthLeavesOutTheWaitForAnEncoder(t *testing.T) {
 		}
 	})
 }
+
+// The API decides by a run's last frame whether any of it was recorded in private, so messages after the end of the media count.
+func TestRunLastsUntilItsLastMessage(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		r := newRig(t, onlyListedTracks)
+		api := r.listen()
+		p := r.publish("cam", "a", "r1")
+		chat, say := p.dataTrack("chat")
+		p.listData(1, true, `{"chat":{}}`)
+		p.send(5 * time.Second)
+		time.Sleep(15 * time.Second)
+		say("after the show")
+		said := time.Now()
+		time.Sleep(5 * time.Second)
+		p.listData(2, false, `{"chat":{}}`)
+		chat.Finish()
+		p.end()
+		time.Sleep(2 * timeline.MaxBreak)
+		for range 2 {
+			listed, reported := r.only(), inventory.Begin(r.store.All()).Report().Runs[0]
+			if !listed.Last.Equal(said) || !reported.Last.Equal(said) {
+				t.Errorf("the archive lists %v and reports %v, want %v", listed.Last, reported.Last, said)
+			}
+			api.hear(true)
+			api.expect("r1 in 0: 5 from 0 at 0-5")
+			r.kill()
+			r.start()
+		}
+	})
+}

@@ -5,10 +5,10 @@ import (
 	"time"
 )
 
-// LastFrame returns when the run's newest frame of audio or video arrived, in milliseconds since 1970. Extent().Last can be much
+// LastMedia returns when the run's newest frame of audio or video arrived, in milliseconds since 1970. Extent().Last can be much
 // later: an ingest ends the tracks only after it has waited for its encoder to come back. The two are the same for a run without
 // such frames, and for one that ended under 0.4.0 or earlier.
-func (r *Run) LastFrame() int64 {
+func (r *Run) LastMedia() int64 {
 	state := r.snapshot()
 	last := state.LastFrame
 	if !state.Ended {

@@ -23,7 +23,7 @@ type runManifest struct {
 	Tracks    []string       `json:"tracks,omitempty"` // their folders, so that a missing one is noticed
 	Provenance
 
-	LastFrame int64 `json:"last_frame,omitempty"` // see Run.LastFrame; set when the run ends
+	LastFrame int64 `json:"last_frame,omitempty"` // see Run.LastMedia; set when the run ends
 
 	Aired    int64           `json:"aired,omitempty"` // when it last came on the air
 	Timeline string          `json:"timeline,omitempty"`
