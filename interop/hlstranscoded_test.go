@@ -19,8 +19,7 @@ func TestHLSTranscoded(t *testing.T) {
 	first := testmedia.StartTranscoder(t, r, "--cost", "1")
 	standby := testmedia.StartTranscoder(t, r, "--cost", "1000")
 	url := startService(t, "moqmesh-hls", r, "--auth-public", "**").url + "/cam.hang/index.m3u8"
-	testmedia.Publish(t, r, "cam.hang", exec.Command(testproc.Tool(t, "ffmpeg"), "-v", "error", "-re", "-stream_loop", "-1", "-i", testmedia.CaptionedClip(t),
-		"-f", "lavfi", "-i", "sine=r=48000", "-map", "0:v", "-map", "1", "-c:v", "copy", "-c:a", "libopus", "-pes_payload_size", "0", "-f", "mpegts", "-"))
+	testmedia.Publish(t, r, "cam.hang", withOpus(t))
 	awaitPlaylist(t, url)
 	if n := first.Figure("encoders"); n != 0 {
 		t.Errorf("index.m3u8 has started %d encoders", n)
@@ -52,4 +51,26 @@ func TestHLSTranscoded(t *testing.T) {
 		t.Errorf("Chromium's player: error %s", failure)
 	}
 	awaitHLS(t, b.Open(t, "shakahls", map[string]string{"url": url}), "s.frames > 100 && s.audioBytes > 20000")
+}
+
+// TestHLSWithoutAWorker: hls.js plays the worker's AAC, and turns to the source's Opus when no worker is left.
+func TestHLSWithoutAWorker(t *testing.T) {
+	b, r := testbrowser.Shared(t), hlsRelay(t)
+	worker := testmedia.StartTranscoder(t, r)
+	url := startService(t, "moqmesh-hls", r, "--auth-public", "**").url + "/cam.hang/index.m3u8"
+	testmedia.Publish(t, r, "cam.hang", withOpus(t))
+	awaitPlaylist(t, url)
+	p := b.Open(t, "hlsjs", map[string]string{"url": url + "?audio=fallback"})
+	awaitHLS(t, p, `s.audioBytes > 20000 && hls.levels.every((l) => l.audioCodec === "mp4a.40.2")`)
+	p.Evaluate(t, `hls.loadLevel = hls.levels.length - 1`, nil)
+	worker.Kill()
+	switched := awaitHLS(t, p, `hls.levels.every((l) => l.audioCodec === "opus")`)
+	// The silence that it has buffered takes a few bytes a frame.
+	t.Logf("%+v", awaitHLS(t, p, fmt.Sprintf("s.frames > %d && s.audioBytes > %d", switched.Frames+100, switched.AudioBytes+40_000)))
+}
+
+// withOpus returns the command of an endless source with captions, B-frames and Opus.
+func withOpus(t *testing.T) *exec.Cmd {
+	return exec.Command(testproc.Tool(t, "ffmpeg"), "-v", "error", "-re", "-stream_loop", "-1", "-i", testmedia.CaptionedClip(t),
+		"-f", "lavfi", "-i", "sine=r=48000", "-map", "0:v", "-map", "1", "-c:v", "copy", "-c:a", "libopus", "-pes_payload_size", "0", "-f", "mpegts", "-")
 }

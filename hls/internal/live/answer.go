@@ -5,6 +5,7 @@ import (
 	"context"
 	"errors"
 	"slices"
+	"strings"
 	"time"
 
 	"github.com/moqmesh/moqmesh/hls/internal/message"
@@ -15,7 +16,7 @@ import (
 // Answer returns a file of the stream.
 func (st *Stream) Answer(ctx context.Context, q message.Request, query string, may Access) (message.Response, error) {
 	if q.Kind == message.MultivariantFile {
-		return st.answerVariants(ctx, may)
+		return st.answerVariants(ctx, query, may)
 	}
 	x, err := st.renditions.Await(ctx, st.Base, q.Rendition)
 	if errors.Is(err, message.ErrNotFound) {
@@ -83,8 +84,11 @@ func (st *Stream) Verify(ctx context.Context, q message.Request) (id string, err
 	return id, err
 }
 
+// fallbackParameter in the query of index.m3u8 asks for [playlist.Index.Fallback].
+const fallbackParameter = "audio=fallback"
+
 // answerVariants returns the multivariant playlist.
-func (st *Stream) answerVariants(ctx context.Context, may Access) (message.Response, error) {
+func (st *Stream) answerVariants(ctx context.Context, query string, may Access) (message.Response, error) {
 	if err := st.Await(ctx, st.SettledLocked); err != nil {
 		return message.Response{}, err
 	}
@@ -110,6 +114,7 @@ func (st *Stream) answerVariants(ctx context.Context, may Access) (message.Respo
 		return message.Response{}, message.ErrLate
 	}
 	index := playlist.Index{Folder: st.id + "/", File: message.PlaylistName(false, 0), Start: start}
+	index.Fallback = slices.Contains(strings.Split(query, "&"), fallbackParameter)
 	index.Variants = st.transcodedVariantsLocked()
 	text := message.NewDocument(func() []byte {
 		for i, entry := range entries {

@@ -10,6 +10,7 @@ import (
 	"github.com/moqmesh/moqmesh/internal/media/cea608"
 	"github.com/moqmesh/moqmesh/internal/media/cmaf"
 	"github.com/moqmesh/moqmesh/internal/media/hlsindex"
+	"github.com/moqmesh/moqmesh/internal/transcoded"
 )
 
 // Variant is a rendition with its bitrates.
@@ -62,6 +63,9 @@ type Index struct {
 	Variants    []Variant
 	Independent bool          // all segments begin with a key frame
 	Start       time.Duration // before the end, where players are to start; 0 = where they like
+	// Fallback adds the variants once more with the source's audio, where a transcoder's replaces that. It is only for
+	// players that ask: Chromium's own switches between the two by bandwidth, and fails at the change of codec.
+	Fallback bool
 }
 
 // Bytes writes the playlist.
@@ -74,32 +78,78 @@ func (x Index) Bytes() []byte {
 		b = fmt.Appendf(b, "#EXT-X-START:TIME-OFFSET=-%.3f\n", x.Start.Seconds())
 	}
 	variants := arrange(x.Variants)
-	uri := func(v Variant) string { return x.Folder + v.folder() + "/" + x.File }
-	hasVideo := slices.ContainsFunc(variants, func(v Variant) bool { return v.Video })
-	var audio Variant // the most that any takes
-	var codecs []string
+	b, audio := x.appendAudio(b, variants, "audio")
+	b = appendCaptions(b, variants)
+	b = x.appendVariants(b, variants, audio)
+	if fallback := fallbackVariants(x.Variants); x.Fallback && fallback != nil {
+		var source audioGroup
+		b, source = x.appendAudio(b, fallback, fallbackPathway)
+		source.pathway = fallbackPathway
+		b = x.appendVariants(b, fallback, source)
+	}
+	return b
+}
+
+// fallbackPathway names the variants and the audio group that players turn to when transcoded audio fails. hls.js 1.7
+// changes the audio codec after a playlist error only by changing pathways (ContentSteeringController.onError), which
+// needs no steering server. It stays on the default one until then.
+const fallbackPathway = "fallback"
+
+// fallbackVariants returns the variants with the source's audio; nil = no transcoder replaces any that players decode.
+func fallbackVariants(all []Variant) []Variant {
+	isTranscodedAudio := func(v Variant) bool { return !v.Video && v.Transcoded != "" }
+	replaced := func(v Variant) bool {
+		replaces := func(o Variant) bool { return isTranscodedAudio(o) && o.HLS.Name == v.HLS.Name }
+		return v.Transcoded == "" && !transcoded.Required(v.Codec) && slices.ContainsFunc(all, replaces)
+	}
+	if !slices.ContainsFunc(all, replaced) {
+		return nil
+	}
+	return arrange(slices.DeleteFunc(slices.Clone(all), isTranscodedAudio))
+}
+
+// audioGroup is what variants say about the audio renditions beside their video.
+type audioGroup struct {
+	id            string
+	pathway       string // "" = the default one
+	codecs        []string
+	peak, average int // the most that any rendition takes
+}
+
+func (x Index) uri(v Variant) string { return x.Folder + v.folder() + "/" + x.File }
+
+func hasVideo(variants []Variant) bool {
+	return slices.ContainsFunc(variants, func(v Variant) bool { return v.Video })
+}
+
+// appendAudio declares a group of the audio renditions. Without video they are variants instead, and it is empty.
+func (x Index) appendAudio(b []byte, variants []Variant, id string) ([]byte, audioGroup) {
+	group := audioGroup{id: id}
 	for _, v := range variants {
-		if v.Video || !hasVideo {
+		if v.Video || !hasVideo(variants) {
 			continue
 		}
 		standard := "NO"
-		if codecs == nil {
+		if group.codecs == nil {
 			standard = "YES"
 		}
-		b = fmt.Appendf(b, "#EXT-X-MEDIA:TYPE=AUDIO,GROUP-ID=\"audio\",NAME=%q,LANGUAGE=%q,DEFAULT=%s,AUTOSELECT=YES,CHANNELS=\"%d\",URI=%q\n",
-			v.HLS.Name, language(v), standard, max(v.Channels, 1), uri(v))
-		audio.Peak, audio.Average = max(audio.Peak, v.Peak), max(audio.Average, v.Average)
-		if c := codec(v); !slices.Contains(codecs, c) {
-			codecs = append(codecs, c)
+		b = fmt.Appendf(b, "#EXT-X-MEDIA:TYPE=AUDIO,GROUP-ID=%q,NAME=%q,LANGUAGE=%q,DEFAULT=%s,AUTOSELECT=YES,CHANNELS=\"%d\",URI=%q\n",
+			id, v.HLS.Name, language(v), standard, max(v.Channels, 1), x.uri(v))
+		group.peak, group.average = max(group.peak, v.Peak), max(group.average, v.Average)
+		if c := codec(v); !slices.Contains(group.codecs, c) {
+			group.codecs = append(group.codecs, c)
 		}
 	}
-	b = appendCaptions(b, variants)
+	return b, group
+}
+
+func (x Index) appendVariants(b []byte, variants []Variant, audio audioGroup) []byte {
 	for _, v := range variants {
-		if v.Video != hasVideo {
+		if v.Video != hasVideo(variants) {
 			continue
 		}
 		b = fmt.Appendf(b, "#EXT-X-STREAM-INF:BANDWIDTH=%d,AVERAGE-BANDWIDTH=%d,CODECS=%q",
-			v.Peak+audio.Peak, v.Average+audio.Average, strings.Join(append([]string{codec(v)}, codecs...), ","))
+			v.Peak+audio.peak, v.Average+audio.average, strings.Join(append([]string{codec(v)}, audio.codecs...), ","))
 		if v.Width > 0 && v.Height > 0 {
 			b = fmt.Appendf(b, ",RESOLUTION=%dx%d", v.Width, v.Height)
 		}
@@ -109,13 +159,16 @@ func (x Index) Bytes() []byte {
 		if v.Video {
 			b = append(append(b, ",VIDEO-RANGE="...), videoRange(v)...)
 		}
-		if codecs != nil {
-			b = append(b, `,AUDIO="audio"`...)
+		if audio.codecs != nil {
+			b = fmt.Appendf(b, ",AUDIO=%q", audio.id)
 		}
 		if v.Captions != (cea608.Channels{}) { // otherwise not NONE, since captions may begin later
 			b = append(b, `,CLOSED-CAPTIONS="cc"`...)
 		}
-		b = fmt.Appendf(b, "\n%s\n", uri(v))
+		if audio.pathway != "" {
+			b = fmt.Appendf(b, ",PATHWAY-ID=%q", audio.pathway)
+		}
+		b = fmt.Appendf(b, "\n%s\n", x.uri(v))
 	}
 	return b
 }

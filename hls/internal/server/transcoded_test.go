@@ -153,6 +153,41 @@ func TestTranscodedOnDemand(t *testing.T) {
 	})
 }
 
+// Players read index.m3u8 only once. One that asks gets variants with the source's Opus, for when no worker is left.
+func TestAudioWithoutAWorker(t *testing.T) {
+	simulate(t, func(w *world) {
+		e, s := w.marked('a'), w.server()
+		e.air(path{})
+		k := e.transcode("first")
+		e.playAndClose(12 * time.Second)
+		time.Sleep(ms(5050))
+		const group = `#EXT-X-MEDIA:TYPE=AUDIO,GROUP-ID="fallback",`
+		primary, fallback, _ := strings.Cut(w.want(s, index+"?audio=fallback", http.StatusOK).Body.String(), group)
+		w.expect("the usual index.m3u8", w.want(s, index, http.StatusOK).Body.String(), primary)
+		if strings.Count(fallback, `,opus"`) != 3 || strings.Count(fallback, `AUDIO="fallback",PATHWAY-ID="fallback"`) != 3 {
+			t.Fatalf("want each video once more, with Opus:\n%s", fallback)
+		}
+		k.kill()
+		time.Sleep(3 * time.Second)
+		attributes, _, _ := strings.Cut(fallback, "\n")
+		w.demand(s, w.listedFiles(s, hlscheck.Resolve(index, hlscheck.Attributes(attributes)["URI"])))
+	})
+}
+
+// The first playlist of a rendition does not wait for a source that stands still between two publishers.
+func TestTranscodedRenditionStartsWithoutAPublisher(t *testing.T) {
+	simulate(t, func(w *world) {
+		e, s := w.marked('a'), w.server()
+		off := e.air(path{})
+		k := e.transcode("first")
+		e.play(5 * time.Second)
+		url := w.videoURL(s, "cam")
+		off()
+		k.kill()
+		w.playlist(s, url)
+	})
+}
+
 // A player may select a rendition at any time, also while its worker still has the previous publisher.
 func TestTranscodedRenditionStartsAfterATakeover(t *testing.T) {
 	simulate(t, func(w *world) {
