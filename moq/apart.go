@@ -15,6 +15,12 @@ func (n *Neighbour) OnApart(f func(path string, untold bool)) {
 	n.onApart = f
 }
 
+// CountUncombined counts a route whose publishers are not combined with those that are served, see [Neighbour.OnApart].
+func (o *Origin) CountUncombined() { o.uncombined.Add(1) }
+
+// Uncombined returns how often CountUncombined has been called.
+func (o *Origin) Uncombined() uint64 { return o.uncombined.Load() }
+
 // reportApartLocked finds the routes of a path for OnApart. combined are the publishers of its broadcast, if that is
 // shared.
 func (o *Origin) reportApartLocked(path string, n *name, combined []publisher) {

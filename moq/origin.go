@@ -32,7 +32,8 @@ type Origin struct {
 	keeper chan struct{} // has a token while somebody calls Advance
 	moving sync.Mutex    // held while broadcasts are moved, to keep their order
 
-	withheld atomic.Uint64 // see CountWithheld
+	withheld   atomic.Uint64 // see CountWithheld
+	uncombined atomic.Uint64 // see CountUncombined
 
 	mu       sync.Mutex // guards what follows
 	table    *route.Table

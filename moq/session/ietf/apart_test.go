@@ -31,7 +31,7 @@ func (r row) expectWarnings(log *transcript, want int) {
 	}
 }
 
-// The relays on both sides of an older one warn, once however often the routes change.
+// The relays on both sides of an older one warn, once however often the routes change, and count each time.
 func TestPublishersBehindAnOlderRelayAreReported(t *testing.T) {
 	eachRow(t, func(t *testing.T, r row) {
 		near, older, far := r.last(), r.addRelay(), r.addRelay()
@@ -43,10 +43,18 @@ func TestPublishersBehindAnOlderRelayAreReported(t *testing.T) {
 		r.offerAt(r.relays[0], r.v, cameraTrack, nil)
 		r.expectWarnings(nearLog, 0)
 		r.expectWarnings(farLog, 0)
+		counted := near.origin.Uncombined()
+		if counted > 0 {
+			t.Errorf("%d are counted while all publishers are combined", counted)
+		}
 		for range 3 {
 			p := r.offerAt(far, r.v, cameraTrack, nil)
 			r.expectWarnings(nearLog, 1)
 			r.expectWarnings(farLog, 1)
+			if n := near.origin.Uncombined(); n <= counted {
+				t.Errorf("the count stays at %d", n)
+			}
+			counted = near.origin.Uncombined()
 			p.conn.Close(core.CodeNoError, "")
 		}
 	})
@@ -79,6 +87,33 @@ func TestPublisherThatDoesNotShare(t *testing.T) {
 	}
 }
 
+// A standby that comes or waits changes nothing about the serving route, and is reported all the same.
+func TestStandbyOfASharedNamespaceIsReported(t *testing.T) {
+	sharer, standby := moqt.Setup{}, moqt.Setup{RelayCost: moqt.Some[uint64](1000)}
+	for name, setups := range map[string][]moqt.Setup{"sharer first": {sharer, standby}, "standby first": {standby, sharer}} {
+		t.Run(name, func(t *testing.T) {
+			eachPlacing(t, func(r row, first, second *side) {
+				r.publishAs(first, setups[0])
+				pass(5 * time.Second)
+				r.publishAs(second, setups[1])
+				pass(5 * time.Second)
+				r.expectReport()
+			})
+		})
+	}
+}
+
+// expectReport checks that some relay has logged and counted publishers that are not combined.
+func (r row) expectReport() {
+	r.t.Helper()
+	if !strings.Contains(string(r.log.Bytes()), apartWarning) {
+		r.t.Error("no relay warns")
+	}
+	if !slices.ContainsFunc(r.relays, func(relay *side) bool { return relay.origin.Uncombined() > 0 }) {
+		r.t.Error("no relay counts it")
+	}
+}
+
 func (r row) tryTakeover(first, second *side, begin, follow func(*side) (send func(text string, group uint64))) {
 	old := begin(first)
 	viewers := r.askEverywhere(cameraTrack)
@@ -98,9 +133,7 @@ func (r row) tryTakeover(first, second *side, begin, follow func(*side) (send fu
 			r.t.Errorf("viewer %d has %q, and was told %+v", i, got, v.answer())
 		}
 	}
-	if !strings.Contains(string(r.log.Bytes()), apartWarning) {
-		r.t.Error("no relay warns")
-	}
+	r.expectReport()
 }
 
 // publishAs connects a publisher that advertises the camera. send ignores whether anybody still subscribes.

@@ -96,6 +96,7 @@ var (
 	byQueueDesc            = series("sessions_by_queue_bytes", "Open sessions with at most le bytes waiting to be sent (an estimate), for histogram_quantile.", "le")
 	broadcastsDesc         = series("broadcasts", "Broadcasts announced now.")
 	withheldDesc           = series("requests_withheld_total", "Requests of a relay without a hop id that were not passed on to another one, because both offer the track.")
+	uncombinedDesc         = series("publishers_uncombined_total", "Routes to publishers that are not combined with the others of their namespace; counted again at each change of its routes.")
 	buildDesc              = series("build_info", "Version of the relay.", "version")
 	acceptFailuresDesc     = series("accept_failures_total", "Failures to accept a TCP connection.", "listener", "class")
 	acceptStalledDesc      = series("accept_stalled_seconds", "How long accepting has been failing.", "listener")
@@ -139,6 +140,7 @@ func (c collector) Collect(ch chan<- prometheus.Metric) {
 	ch <- gauge(subscriptionsDesc, float64(c.Sessions.Subscriptions.Taken()))
 	ch <- gauge(broadcastsDesc, float64(c.Origin.Len()))
 	ch <- counter(withheldDesc, c.Origin.Withheld())
+	ch <- counter(uncombinedDesc, c.Origin.Uncombined())
 	ch <- gauge(buildDesc, 1, conf.Build)
 	if c.Certs != nil {
 		ch <- counter(unmatchedDesc, c.Certs.Unmatched())

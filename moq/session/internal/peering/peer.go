@@ -316,8 +316,9 @@ func (p *Peer) flattened(track string) {
 // apartEvery is the shortest time between two warnings of apart, or of Withheld.
 const apartEvery = time.Minute
 
-// apart logs that viewers do not get the objects of publishers behind the peer together with those of others.
+// apart counts and logs that viewers do not get the objects of publishers behind the peer together with those of others.
 func (p *Peer) apart(path string) {
+	p.Access.Origin.CountUncombined()
 	p.warnApart.Do(func() { p.Log.Warn("publishers of a namespace are not combined", "broadcast", path) })
 }
 
