@@ -1,6 +1,7 @@
 package moq
 
 import (
+	"errors"
 	"testing"
 	"testing/synctest"
 	"time"
@@ -40,4 +41,41 @@ func TestMissedSubgroupCanBeOutdated(t *testing.T) {
 			t.Error("a missed subgroup far behind the live edge is not outdated")
 		}
 	})
+}
+
+// The writer can give up a group and finish between a reader's Next and its End.
+func TestLossBeforeTheEndIsCollected(t *testing.T) {
+	for name, lose := range map[string]func(*testing.T, *TrackWriter){
+		"left out": func(_ *testing.T, w *TrackWriter) { w.OmitGroup(7, ErrCancelled) },
+		"left open": func(t *testing.T, w *TrackWriter) {
+			if _, err := w.Group(7); err != nil {
+				t.Fatal(err)
+			}
+		},
+	} {
+		t.Run(name, func(t *testing.T) {
+			b := NewBroadcast(NewCache(1<<20), nil)
+			w, err := b.Create("video", DefaultTrackInfo)
+			if err != nil {
+				t.Fatal(err)
+			}
+			sub, err := b.Subscribe(w.Key(), SubscribeOptions{ReportGroups: true}, nil)
+			if err != nil {
+				t.Fatal(err)
+			}
+			defer sub.Close()
+			lose(t, w)
+			w.Finish()
+			if _, _, complete, err := sub.End(); !complete || err != nil {
+				t.Fatalf("End() = %t, %v, want a complete track", complete, err)
+			}
+			missed, ok := sub.NextMissed()
+			if !ok || missed.Sequence() != 7 || !errors.Is(missed.Err(), ErrCancelled) {
+				t.Fatal("the track is complete, and group 7 is not missed")
+			}
+			if _, _, _, err := sub.End(); err != nil || sub.HasMissed() {
+				t.Errorf("a second End() = %v, or finds the loss again", err)
+			}
+		})
+	}
 }

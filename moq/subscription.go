@@ -371,6 +371,9 @@ func (s *Subscription) End() (end uint64, known, complete bool, err error) {
 	}
 	complete = t.complete && !s.hasUnreadLocked() &&
 		!slices.ContainsFunc(s.parked, func(g *Group) bool { return g.err == nil })
+	if complete {
+		s.nextLocked() // it finds no group, but collects the losses since the last Next
+	}
 	return t.end, t.ended, complete, nil
 }
 
