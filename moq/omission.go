@@ -2,6 +2,7 @@ package moq
 
 import (
 	"cmp"
+	"errors"
 	"slices"
 )
 
@@ -125,27 +126,32 @@ func (s *Subscription) awaitsAgeLocked() bool { return !s.viewer && s.opts.MaxAg
 func (s *Subscription) missLocked(o omission) {
 	wanted := o.sequence >= s.floorLocked() && (!s.opts.End.Set || o.sequence <= s.opts.End.V)
 	if wanted && o.arrival >= s.joined {
-		s.miss(o)
+		s.collectLocked(o)
 	}
 }
 
-// miss collects a loss of a kind that the reader asks about, unless its group has just been reported. The caller holds
-// s.mu.
-func (s *Subscription) miss(o omission) {
+// collectLocked collects a loss of a kind that the reader asks about, unless its group has just been reported.
+func (s *Subscription) collectLocked(o omission) {
 	asked := s.objects
 	if o.whole {
-		asked = s.reportsGroups
+		asked = s.reportsGroups && !s.t.replacedLocked(o)
 	}
 	if asked && s.lastMissed != (Limit{Set: true, V: o.sequence}) {
 		s.missed = appendOmission(s.missed, o)
 	}
 }
 
+// replacedLocked reports whether a group of frames has only made way for a newer one in a track with a maximum age of 0,
+// such as a catalog. That is no loss, and some clients take a reset on a catalog for the end of the broadcast.
+func (t *Track) replacedLocked(o omission) bool {
+	return t.info != nil && t.info.MaxAge == 0 && errors.Is(o.err, ErrExpired)
+}
+
 // Miss makes NextMissed return the group or subgroup of r, which the reader has given up.
 func (s *Subscription) Miss(r *GroupReader, err error) {
-	s.mu.Lock()
-	defer s.mu.Unlock()
-	s.miss(omissionOf(r.g, err))
+	s.lock()
+	defer s.unlock()
+	s.collectLocked(omissionOf(r.g, err))
 }
 
 // HasMissed reports whether NextMissed has a result.

@@ -2,6 +2,7 @@ package moq
 
 import (
 	"errors"
+	"slices"
 	"testing"
 	"testing/synctest"
 	"time"
@@ -77,5 +78,35 @@ func TestLossBeforeTheEndIsCollected(t *testing.T) {
 				t.Errorf("a second End() = %v, or finds the loss again", err)
 			}
 		})
+	}
+}
+
+// Catalogs have a maximum age of 0, and the Rust library gives up a catalog whose newest known group is reset.
+func TestReplacedGroupIsNoLossWithoutAMaxAge(t *testing.T) {
+	b := NewBroadcast(NewCache(1<<20), nil)
+	w, err := b.Create("catalog", TrackInfo{Timescale: 1})
+	if err != nil {
+		t.Fatal(err)
+	}
+	sub, err := b.Subscribe(w.Key(), SubscribeOptions{MaxAge: time.Minute, ReportGroups: true}, nil)
+	if err != nil {
+		t.Fatal(err)
+	}
+	defer sub.Close()
+	for version := range uint64(3) {
+		if err := w.WriteGroup(version, Frame{Timestamp: 100 * version}); err != nil {
+			t.Fatal(err)
+		}
+	}
+	w.OmitGroup(3, ErrCancelled)
+	for r, ok := sub.Next(); ok; r, ok = sub.Next() {
+		sub.Miss(&r, ErrExpired)
+	}
+	var missed []uint64
+	for r, ok := sub.NextMissed(); ok; r, ok = sub.NextMissed() {
+		missed = append(missed, r.Sequence())
+	}
+	if !slices.Equal(missed, []uint64{3}) {
+		t.Errorf("the reader misses the groups %d, want only the one that has failed", missed)
 	}
 }
