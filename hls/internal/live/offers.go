@@ -116,6 +116,7 @@ func (st *Stream) awaitOfferedRun(ctx context.Context, name string) {
 	st.Mu.Unlock()
 	if offered {
 		st.awaitTakeover(ctx, o.Transcoded.Run)
+		_ = st.Await(ctx, func() bool { return st.state == following }) // the caller looks again
 	}
 }
 
