@@ -53,7 +53,8 @@ func (s recordingAPI) clip(ctx context.Context, in *clipRequest) (*oneClip, erro
 // clipSource is what a clip is cut from: a run or a timeline.
 type clipSource struct {
 	scope, stream, broadcast string
-	run, timeline            string // the archive's id; one of them is ""
+	timeline                 string // the archive's id of it; "" = the source is the run
+	run                      string // of a timeline, one by which an HLS server finds it
 	archives                 []string
 	growing                  bool
 	end                      time.Time // of a source that is growing
@@ -95,16 +96,19 @@ func (s recordingAPI) issueClip(ctx context.Context, source clipSource, body *cl
 	if address == "" {
 		return nil, problem(http.StatusServiceUnavailable, "the archive of this recording has no public address: the operator has to set its member.id and member.urls").as(codeNotConfigured)
 	}
-	query := url.Values{"jwt": {jwt}}
-	for name, value := range map[string]string{"run": source.run, "timeline": source.timeline, "from": asked.From, "to": asked.To} {
+	query, playlist := url.Values{"run": {source.run}, "jwt": {jwt}}, source.run
+	if source.timeline != "" {
+		query, playlist = url.Values{"timeline": {source.timeline}, "jwt": {jwt}}, source.run+"~"
+	}
+	for name, value := range map[string]string{"from": asked.From, "to": asked.To} {
 		if value != "" {
 			query.Set(name, value)
 		}
 	}
 	address += "?" + query.Encode()
 	out := apitypes.Clip{URL: address, Download: address + "&download=1", TokenID: t.ID, ExpiresAt: t.Expires.Unix()}
-	if span == (position.Range{}) && source.run != "" { // a playlist cannot be held to a range
-		out.HLS = directory.HLS(replay.Prefix(source.broadcast)+"/"+source.run, jwt)
+	if span == (position.Range{}) { // a playlist cannot be held to a range
+		out.HLS = directory.HLS(replay.Prefix(source.broadcast)+"/"+playlist, jwt)
 	}
 	if err := promise(ctx, &oneClip{out}); err != nil {
 		return nil, err

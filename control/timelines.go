@@ -1,7 +1,9 @@
 package control
 
 import (
+	"cmp"
 	"context"
+	"slices"
 
 	"github.com/moqmesh/moqmesh/control/internal/params"
 	"github.com/moqmesh/moqmesh/control/internal/shows"
@@ -65,22 +67,23 @@ func (s recordingAPI) timelineClip(ctx context.Context, in *timelineClipRequest)
 		source.end = t.Last
 	}
 	chosen := s.reachable(copies)
-	source.archives, source.timeline = []string{chosen.Archive}, chosen.Name
-	if chosen.Name == "" {
-		source.run = chosen.Run
+	source.archives, source.timeline, source.run = []string{chosen[0].Archive}, chosen[0].Name, chosen.LastRun()
+	body := cmp.Or(in.Body, new(clipBody))
+	if body.From == "" && slices.ContainsFunc(chosen, func(p shows.Part) bool { return p.Shared }) {
+		body.From = "0" // a token with a range gets no HLS, which serves whole runs, and so a part of the other show
 	}
-	return s.issueClip(ctx, source, in.Body)
+	return s.issueClip(ctx, source, body)
 }
 
-// reachable returns a part of the best copy whose archive has an address; if none has, of the best copy.
-func (s recordingAPI) reachable(copies []shows.Copy) shows.Part {
+// reachable returns the best copy whose archive has an address; if none has, the best copy.
+func (s recordingAPI) reachable(copies []shows.Copy) shows.Copy {
 	directory := s.addresses.directory()
 	for _, c := range copies {
 		if directory.Clip([]string{c[0].Archive}, c[0].Broadcast) != "" {
-			return c[0]
+			return c
 		}
 	}
-	return copies[0][0]
+	return copies[0]
 }
 
 func (s recordingAPI) changeTimeline(ctx context.Context, in *accessChange) (*struct{}, error) {

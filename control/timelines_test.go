@@ -77,6 +77,13 @@ func TestClipsOfTimelines(t *testing.T) {
 	i.reportRun(scope + "/cam")
 	i.call("POST", "/v1/timelines/"+ended+"/clip", key, "").wantCode(503, codeNotConfigured)
 	i.reportArchiveAddress()
+	i.reportService("hls", hlsServer)
+	for body, want := range map[string]bool{"": true, `{"to":"5"}`: false} {
+		playlist := read[apitypes.Clip](i.call("POST", "/v1/timelines/"+ended+"/clip", key, body).want(200)).HLS
+		if strings.HasSuffix(playlist, "/cam/.rewind/ended-standby~/index.m3u8") != want || !want && playlist != "" {
+			t.Errorf("the playlist for %q is %q", body, playlist)
+		}
+	}
 	for _, c := range []struct{ id, body, query, grant string }{
 		{ended, "", "timeline=ended", "ended...timeline"},
 		{ended, `{"from":"-30"}`, "from=-30&timeline=ended", "ended.e30000000..timeline"},

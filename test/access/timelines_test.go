@@ -8,8 +8,11 @@ import (
 	"fmt"
 	"net/url"
 	"slices"
+	"strings"
 	"testing"
 
+	"github.com/moqmesh/moqmesh/internal/test/testfleet"
+	"github.com/moqmesh/moqmesh/internal/test/testproc"
 	"github.com/moqmesh/moqmesh/internal/up/state"
 )
 
@@ -75,7 +78,9 @@ func (w *world) tryTimelineLink(owner *account, own *show, id string, runs []str
 		for run := range s.runs {
 			got += get(w.archive+"/clip/"+s.path()+"?to=1&run="+run, jwt)
 			if !slices.Contains(runs, run) {
-				got += get(w.hls+"/"+s.path()+"/.rewind/"+run+"/index.m3u8", jwt)
+				for _, file := range []string{"/index.m3u8", "~/index.m3u8", "~0/video/media.m3u8", "/video/1.m4s"} {
+					got += get(w.hls+"/"+s.path()+"/.rewind/"+run+file, jwt)
+				}
 			}
 		}
 		if got != "" {
@@ -92,6 +97,32 @@ func (w *world) tryTimelineLink(owner *account, own *show, id string, runs []str
 	return w.compare("link to a timeline", id, w.clipEnd(l.URL) > 0, want && !l.revoked)
 }
 
+// expectPlaylist waits until a multivariant playlist leads to a segment of each of some runs.
+func (w *world) expectPlaylist(index string, runs []string) {
+	follow := func(from, part, suffix string) (string, error) {
+		playlist, err := request("GET", from, "", "")
+		base, _ := url.Parse(from)
+		for line := range strings.FieldsSeq(playlist) {
+			if next, err := base.Parse(line); err == nil && strings.Contains(next.Path, part) && strings.HasSuffix(line, suffix) {
+				return next.String(), nil
+			}
+		}
+		return "", fmt.Errorf("no %s of %s in %q: %w", suffix, part, playlist, err)
+	}
+	for _, run := range runs {
+		testproc.Eventually(w.t, "the playlist has "+run, func() error {
+			address, err := follow(index, "/video/", ".m3u8")
+			if err == nil {
+				address, err = follow(address, run, ".m4s")
+			}
+			if err == nil {
+				_, err = request("GET", address, "", "")
+			}
+			return err
+		})
+	}
+}
+
 // An encoder is restarted, and then the name passes to another stream, whose show must not join the first.
 func TestTimelinesKeepToTheirOwner(t *testing.T) {
 	t.Parallel()
@@ -106,6 +137,12 @@ func TestTimelinesKeepToTheirOwner(t *testing.T) {
 	if len(all) != 1 || len(runs[all[0].ID]) != 2 {
 		t.Fatalf("timelines %v with the runs %v, want one with two", all, runs)
 	}
+	w.expectPlaylist(w.links[all[0].ID].HLS, runs[all[0].ID])
+	w.stop(a.shows[1])
+	w.fleet.Archive.Stop()
+	w.fleet.Archive.Set(testfleet.Settings{"linger": "0s"}) // the HLS server has to have the runs opened, with the link's token
+	w.fleet.Start(t, w.fleet.Archive)
+	w.expectPlaylist(w.links[all[0].ID].HLS, runs[all[0].ID])
 	w.remove(first)
 	w.create(a, "show", false, true)
 	w.completeHandovers()

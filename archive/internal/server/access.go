@@ -63,6 +63,20 @@ func (s *Server) authoriseClip(w http.ResponseWriter, r *http.Request) (broadcas
 	return broadcast, grant, position.Range{}, ok
 }
 
+// authoriseOpen is authorise that also accepts the token of a whole timeline, which an HLS server passes on. within is the ID of
+// that timeline, and "" for other tokens.
+func (s *Server) authoriseOpen(w http.ResponseWriter, r *http.Request) (broadcast string, grant auth.Grant, within string, ok bool) {
+	if broadcast, ok = s.name(w, r); !ok {
+		return "", grant, "", false
+	}
+	if t, err := s.gate.Timeline(r.Context(), httpgate.Token(r), broadcast); t.Whole() && err == nil {
+		httpserve.Claim(r, broadcast)
+		return broadcast, t.Grant, t.ID, true
+	}
+	broadcast, grant, ok = s.authorise(w, r)
+	return broadcast, grant, "", ok
+}
+
 // rangeOf is [httpgate.Gate.Range] for the run or the timeline that a request names.
 func (s *Server) rangeOf(r *http.Request, broadcast string) (grant auth.Grant, granted position.Range, ok bool, err error) {
 	query := r.URL.Query()

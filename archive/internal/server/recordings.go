@@ -140,12 +140,14 @@ func describe(run *store.Run) apitypes.Recording {
 
 // open has a run announced at the relays, or all runs of the newest timeline.
 func (s *Server) open(w http.ResponseWriter, r *http.Request) {
-	broadcast, grant, ok := s.authorise(w, r)
+	broadcast, grant, within, ok := s.authoriseOpen(w, r)
 	if !ok {
 		return
 	}
 	id := r.URL.Query().Get("run")
-	runs := slices.DeleteFunc(s.readable(grant, broadcast), func(run *store.Run) bool { return id != "" && run.ID != id })
+	runs := slices.DeleteFunc(s.readable(grant, broadcast), func(run *store.Run) bool {
+		return id != "" && run.ID != id || within != "" && run.TimelineID() != within
+	})
 	run := cmp.Or(store.Newest(slices.DeleteFunc(slices.Clone(runs), s.withheld)), store.Newest(runs))
 	if run == nil {
 		s.refuse(w, http.StatusNotFound, "no such recording")

@@ -44,6 +44,16 @@ func (c Copy) duration() (ms int64) {
 	return ms
 }
 
+// LastRun returns the run of its last part that has media, which retention removes last; without one, that of its last part.
+func (c Copy) LastRun() string {
+	for _, p := range slices.Backward(c) {
+		if p.DurationMs > 0 {
+			return p.Run
+		}
+	}
+	return c[len(c)-1].Run
+}
+
 // Copies returns the copies of the show, the best first. An archive that reports goes before one that is silent, and then the
 // one that has more. Runs that are being deleted count only once all are.
 func (s Show) Copies() (all []Copy) {

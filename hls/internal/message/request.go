@@ -31,7 +31,7 @@ const (
 //	[/t/TOKEN]/NAME/index.m3u8                   live
 //	[/t/TOKEN]/NAME/thumbnail.jpg
 //	[/t/TOKEN]/NAME/RUN/RENDITION/FILE
-//	[/t/TOKEN]/NAME/.rewind[/RUN]/index.m3u8     recorded
+//	[/t/TOKEN]/NAME/.rewind[/RUN[~]]/index.m3u8  recorded; with ~, the timeline that has the run
 //	[/t/TOKEN]/NAME/.rewind/RUN[~EDITION]/RENDITION/FILE
 type Request struct {
 	Token     string // "" = none in the path
@@ -50,6 +50,8 @@ type Request struct {
 	Narrowed bool // its URL asks for the newest timeline, and it gets only the run
 	Edition  int  // of that timeline, or else of the run
 	Finished bool // it is for a playlist of the type VOD
+
+	Within string // the ID of the only timeline that its token opens; "" = the token is of another kind
 }
 
 // IsToken reports whether a text has the form of a JWT. That tells the prefix /t/TOKEN from a broadcast whose name begins with t.
@@ -72,8 +74,9 @@ func ParseRequest(path string) (q Request, ok bool) {
 		if !q.parseEdition() || !replay.ValidRun(q.Run) || !replay.ValidRun(q.Rendition) {
 			return q, false
 		}
-	} else if before, last := cutLast(path); strings.HasSuffix(before, "/"+replay.Segment) && replay.ValidRun(last) {
-		path, q.Run = before, last
+	} else if before, last := cutLast(path); strings.HasSuffix(before, "/"+replay.Segment) && replay.ValidRun(strings.TrimSuffix(last, "~")) {
+		path = before
+		q.Run, q.Timeline = strings.CutSuffix(last, "~")
 	}
 	path, q.Recorded = strings.CutSuffix(path, "/"+replay.Segment)
 	if !q.Recorded && (q.Timeline || q.Kind == MediaPlaylistFile && q.File != PlaylistName(false, 0)) {

@@ -28,6 +28,8 @@ var requests = map[string]*Request{
 	"/cam/r/video/vod.m3u8":              nil,
 	"/cam/r/video/1s0.m4s":               nil,
 	"/cam/.rewind/r/v/media-0.m3u8":      nil,
+	"/cam/.rewind/r~/index.m3u8":         {Broadcast: "cam", Recorded: true, Run: "r", Timeline: true},
+	"/cam/.rewind/~/index.m3u8":          nil,
 	"/cam/.rewind/r/index.m3u8":          {Broadcast: "cam", Recorded: true, Run: "r"},
 	"/cam/.rewind/r/video/1.m4s":         {Broadcast: "cam", Recorded: true, Run: "r", Rendition: "video", Kind: SegmentFile, Part: -1, Media: playlist.File{Sequence: 1}},
 	"/cam/.rewind/r.hang/index.m3u8":     nil, // a replay as a live broadcast
@@ -69,7 +71,10 @@ func FuzzRequest(f *testing.F) {
 			return
 		}
 		if q.Timeline && q.Run != "" {
-			q.Run += fmt.Sprint("~", q.Edition)
+			q.Run += "~"
+			if q.Kind != MultivariantFile {
+				q.Run += fmt.Sprint(q.Edition)
+			}
 		}
 		var spelled strings.Builder
 		for _, piece := range []struct {

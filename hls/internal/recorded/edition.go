@@ -54,11 +54,15 @@ func (r *Recording) answerEdition(
 	}
 }
 
-// answerVariants returns the multivariant playlist of a run, or with q.Timeline that of the newest timeline of its broadcast.
+// answerVariants returns the multivariant playlist of a run, or with q.Timeline that of its timeline. Without q.Run that is
+// the newest timeline of the broadcast.
 func (r *Recording) answerVariants(ctx context.Context, q message.Request, open Opener) (message.Response, error) {
 	t, err := r.awaitTimeline(ctx)
-	if q.Timeline {
+	base := "" // leads from the playlist's own folder to those of the runs
+	if q.Timeline && q.Run == "" {
 		r, t, err = newestTimeline(ctx, r.Host.AnnouncedRuns(r.Broadcast), open)
+	} else if q.Timeline {
+		base = "../"
 	}
 	if err != nil {
 		return message.Response{}, err
@@ -67,10 +71,10 @@ func (r *Recording) answerVariants(ctx context.Context, q message.Request, open 
 	q.Run = r.ID
 	if last, ok := timeline.Last(t.Spans, nil); q.Timeline && ok {
 		q.Edition, q.Finished = last.LastEdition(), last.Ended
-		index.Folder, index.File = fmt.Sprintf("%s~%d/", q.Run, q.Edition), message.PlaylistName(q.Finished, 0)
+		index.Folder, index.File = fmt.Sprintf("%s%s~%d/", base, q.Run, q.Edition), message.PlaylistName(q.Finished, 0)
 	} else {
 		if q.Timeline || q.Narrowed {
-			q.Timeline, index.Folder = false, q.Run+"/"
+			q.Timeline, index.Folder = false, base+q.Run+"/"
 		}
 		q.Edition = max(len(t.Editions(q.Run))-1, 0)
 		_, q.Finished, err = r.spansOf(ctx, q)

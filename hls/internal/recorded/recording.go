@@ -139,6 +139,15 @@ func (r *Recording) awaitTimeline(ctx context.Context) (t *timeline.Timeline, er
 	return t, err
 }
 
+// CheckTimeline returns ErrNotFound unless the run is in the timeline with an ID.
+func (r *Recording) CheckTimeline(ctx context.Context, id string) error {
+	t, err := r.awaitTimeline(ctx)
+	if err == nil && t.ID != id {
+		return message.ErrNotFound
+	}
+	return err
+}
+
 // Admit reports whether the recording may answer a token of a stream; "" = the request is not limited to one.
 func (r *Recording) Admit(owner string) bool {
 	r.Mu.Lock()

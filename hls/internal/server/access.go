@@ -89,6 +89,12 @@ func (s *Service) authorizeViewer(r *http.Request, q *message.Request) (grant au
 	default:
 		grant, err = s.authorizeLive(r.Context(), q)
 	}
+	if err != nil && q.Recorded && q.Run != "" {
+		// A playlist cannot be held to a range. The run is checked against the timeline once it is open.
+		if t, refusal := s.gate.Timeline(r.Context(), q.Token, q.Broadcast); t.Whole() {
+			grant, q.Within, err = t.Grant, t.ID, refusal
+		}
+	}
 	if err == nil {
 		err = s.checkOffered(grant)
 	}

@@ -166,13 +166,21 @@ func (s *Service) answer(ctx context.Context, q message.Request, query string) (
 
 func (s *Service) answerRecorded(ctx context.Context, q message.Request, query string) (message.Response, error) {
 	open := func(ctx context.Context, id string) (*recorded.Recording, error) { return s.openRun(ctx, q, id) }
-	r, err := open(ctx, q.Run)
+	r, err := s.openNamedRun(ctx, q)
 	if err != nil {
 		return message.Response{}, err
 	}
-	q.Run = r.ID
 	a, err := r.Answer(ctx, q, query, open)
 	return a, cmp.Or(r.Validate(), err)
+}
+
+// openNamedRun returns the recording that a request names, unless its token is for another timeline.
+func (s *Service) openNamedRun(ctx context.Context, q message.Request) (*recorded.Recording, error) {
+	r, err := s.openRun(ctx, q, q.Run)
+	if err == nil && q.Within != "" {
+		err = r.CheckTimeline(ctx, q.Within)
+	}
+	return r, err
 }
 
 // openRun returns the recording of a run for the viewer of a request; "" = the newest run.

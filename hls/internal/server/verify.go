@@ -62,6 +62,10 @@ func (s *Service) servedRun(ctx context.Context, q message.Request) (id string, 
 		a, err := s.answerThumbnail(ctx, q)
 		return a.Run, err
 	}
+	if q.Within != "" {
+		_, err := s.openNamedRun(ctx, q)
+		return q.Run, err
+	}
 	if q.Recorded {
 		return s.announcedRecording(ctx, q)
 	}

@@ -53,6 +53,9 @@ type TimelineGrant struct {
 	Range position.Range
 }
 
+// Whole reports whether the token opens all of a timeline.
+func (t TimelineGrant) Whole() bool { return t.ID != "" && t.Range == position.Range{} }
+
 // Timeline returns what a token opens of a broadcast, if it is that of a timeline's clip. Otherwise the result is zero, and the
 // error is nil. The caller has to check that what it serves belongs to the timeline.
 func (g *Gate) Timeline(ctx context.Context, jwt, broadcast string) (TimelineGrant, error) {
