@@ -1,44 +1,16 @@
-export class MoqPlayer extends HTMLElement {
+export class MoqPlayer extends PlayerAttributes {
     static observedAttributes: string[];
+    set audioTrack(name: string);
+    /** The name of the audio track that plays; "" = none. @returns {string} */
+    get audioTrack(): string;
     connectedCallback(): void;
+    /** Like a video element, the player plays on if it is back in a document by the end of the script that has removed it. */
     disconnectedCallback(): void;
     /** @param {string} name @param {string | null} before @param {string | null} now */
     attributeChangedCallback(name: string, before: string | null, now: string | null): void;
-    set src(value: string);
-    get src(): string;
-    set also(value: string);
-    get also(): string;
-    set api(value: string);
-    get api(): string;
-    set stream(value: string);
-    get stream(): string;
-    set token(value: string);
-    get token(): string;
-    set certificate(value: string);
-    get certificate(): string;
-    set websocket(value: string);
-    get websocket(): string;
-    set run(value: string);
-    get run(): string;
-    set hls(value: string);
-    get hls(): string;
-    set poster(value: string);
-    get poster(): string;
-    set muted(value: boolean);
-    get muted(): boolean;
     set descriptor(value: import("./player/pass.js").Descriptor);
     /** The answer of POST /v1/tokens/viewer, in place of stream and token. */
     get descriptor(): import("./player/pass.js").Descriptor;
-    set volume(value: number);
-    /** From 0 to 1. */
-    get volume(): number;
-    set buffer(value: number);
-    /** Seconds of a live broadcast to buffer at least, up to 5: more latency, fewer interruptions. 0 = as little as the line allows. */
-    get buffer(): number;
-    /** @param {boolean | "none"} value */
-    set controls(value: boolean | "none");
-    /** Whether the player shows its own controls. @returns {boolean} */
-    get controls(): boolean;
     set webSocket(value: (url: string) => string);
     /** A relay's URL for WebSockets, for pages that know more than the attribute websocket can say. */
     get webSocket(): (url: string) => string;
@@ -58,12 +30,19 @@ export class MoqPlayer extends HTMLElement {
     pause(): void;
     /** Call it in answer to a click. @returns {Promise<PictureInPictureWindow>} */
     requestPictureInPicture(): Promise<PictureInPictureWindow>;
+    /** Full screen on an iPhone, under the names that Safari's video element has. Elsewhere call requestFullscreen. */
+    webkitEnterFullscreen(): void;
+    webkitExitFullscreen(): void;
+    get webkitSupportsFullscreen(): boolean;
+    get webkitDisplayingFullscreen(): boolean;
+    get webkitPresentationMode(): "inline" | "picture-in-picture" | "fullscreen";
     /** What the player is doing, or why it does not play. */
     get state(): import("./player/state.js").State;
     /** Why it cannot play until something is changed; null = nothing is wrong. */
     get error(): {
         state: import("./player/state.js").State;
         message: string;
+        code: number;
     };
     get paused(): boolean;
     get ended(): boolean;
@@ -71,19 +50,26 @@ export class MoqPlayer extends HTMLElement {
     get duration(): number;
     /** What is recorded: one range, or none. @returns {TimeRanges} */
     get seekable(): TimeRanges;
+    /** What has arrived and is still to be played: one range, or none. @returns {TimeRanges} */
+    get buffered(): TimeRanges;
     get seeking(): boolean;
     /** The ids of the recordings that the relay announces, the oldest first. @returns {string[]} */
     get runs(): string[];
     /** As a media element's: 0 = nothing, 2 = a still picture, 4 = playing. */
     get readyState(): 0 | 2 | 4;
     get streamType(): "live" | "on-demand";
+    /** While it is live: Infinity if it can be rewound, else 0. Otherwise NaN. */
+    get targetLiveWindow(): number;
+    /** While it is live: the currentTime from which playback counts as live. Otherwise NaN. */
+    get liveEdgeStart(): number;
     get videoWidth(): number;
     get videoHeight(): number;
+    /** The renditions of the video, the best first. Set selectedIndex to choose one, or to -1 for adaptive bitrate. */
+    get videoRenditions(): import("./player/tracklists.js").VideoRenditionList;
+    /** The audio tracks. Set one's enabled to choose it. */
+    get audioTracks(): import("./player/tracklists.js").AudioTrackList;
     /** The names of the audio tracks to choose from. @returns {string[]} */
     get audioTrackNames(): string[];
-    set audioTrack(name: string);
-    /** The name of the audio track that plays; "" = none. @returns {string} */
-    get audioTrack(): string;
     /** The captions, as a media element lists them. Set a track's mode to "showing" to switch it on. @returns {TextTrackList} */
     get textTracks(): TextTrackList;
     /** The timestamp of the frame on screen, in seconds on the publisher's clock; without video, that of the audio.
@@ -100,15 +86,17 @@ export class MoqPlayer extends HTMLElement {
     /** What an engineer asks about: the latency (null: unknown), how far behind the newest frame it plays, frames shown, relay,
      * transport ("": none), bits a second. */
     get stats(): {
-        latency: number;
-        behind: number;
         frames: number;
-        relay: string;
         transport: string;
-        bitrate: number;
         playing: boolean;
         sound: boolean;
         quality: number;
+        latency: any;
+        behind: number;
+        relay: string;
+        bitrate: number;
+        hidden: boolean;
     };
     #private;
 }
+import { PlayerAttributes } from "./player/attributes.js";

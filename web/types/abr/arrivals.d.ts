@@ -3,8 +3,12 @@ export class Arrivals {
     /** When the first frame began to arrive, and the newest group. */
     began: number;
     groupBegan: number;
-    /** Since when all frames have been late. */
+    /** The timestamp at which the newest group begins, and how long the one before lasted; 0 = unknown. */
+    keyFrame: number;
+    interval: number;
+    /** Since when all frames have been late, and when a new frame, or part of one, last arrived. */
     lateSince: number;
+    heard: number;
     /** When the last two groups were given up. */
     misses: number[];
     /** A frame has begun to arrive, and is not complete. @param {number} now @param {number} pts */
@@ -13,6 +17,13 @@ export class Arrivals {
     frame(now: number, pts: number, bytes: number, first: boolean): void;
     /** A group was given up. @param {number} now */
     missed(now: number): void;
+    /** The frames so far count as on time, and so does the next. */
+    rebase(): void;
+    /** For how long frames have kept arriving late, counted from a time on. Frames that were never sent are not late.
+     * @param {number} now @param {number} from */
+    lateFor(now: number, from: number): number;
+    /** When the fastest frame arrived, less its timestamp. */
+    get offset(): number;
     /** By how much the newest frame took longer than the fastest. */
     get lag(): number;
     /** How much media has arrived. A gap before a group counts only for as long as it took, as between slides. */

@@ -1,3 +1,7 @@
+/** Whether a step's track is in another broadcast, as a transcoder's is. @param {Step} step */
+export function isRemote({ broadcast, track }: Step): boolean;
+/** Whether a step takes no more of a line than another, which may be of another ladder. @param {Step} step @param {Step} limit */
+export function within(step: Step, limit: Step): boolean;
 /** Sorts the best first. @param {Step} a @param {Step} b */
 export function bestFirst(a: Step, b: Step): number;
 /** The index of the best step that is not needlessly large for a player.
@@ -9,11 +13,13 @@ export function bestForSize(ladder: (Step & {
  * @param {Step} step @param {Step[]} ladder @param {Map<string, number>} measured by name */
 export function bitrateOf(step: Step, ladder: Step[], measured: Map<string, number>): number;
 /**
- * Sizes and bitrate are 0 where the catalog does not tell.
+ * Sizes and bitrate are 0 where the catalog does not tell. broadcast and track are those of a Rendition.
  */
 export type Step = {
     name: string;
     width: number;
     height: number;
     bitrate?: number;
+    broadcast?: string;
+    track?: string;
 };

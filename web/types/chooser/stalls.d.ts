@@ -2,6 +2,8 @@
 export class Stalls {
     /** @param {number} now */
     frame(now: number): void;
+    /** The relay answers, and the track's frames may be rare: the time since the last one was no stall. @param {number} now */
+    alive(now: number): void;
     /** No frame is due: the broadcast is over, or paused. */
     idle(): void;
     /** Call it every TICK. A page that is called much later was asleep, and its frames may have been there.

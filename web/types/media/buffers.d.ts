@@ -1,5 +1,6 @@
 /** Whether the browser has what it takes. */
 export const works: boolean;
+export function playable(rendition: import("./catalog.js").Rendition): any;
 export class Buffers {
     /** @param {{ video: HTMLVideoElement, shown: (pts: number) => void, failed: (err: Error) => void,
      *   captions?: import("../captions/embedded.js").EmbeddedCaptions }} screen */
@@ -11,6 +12,8 @@ export class Buffers {
     });
     /** An element plays only where all its SourceBuffers have data, so a hidden page needs pictures too. */
     needsVideo: boolean;
+    /** Whether it has paused the element itself, because the clock stands or media is missing. */
+    waiting: boolean;
     /** Prepares for what is to play together. Returns whether everything has to begin again: a source that plays takes no further
      * SourceBuffer, and stalls on one that gets no data. @param {import("./catalog.js").Rendition[]} renditions */
     expect(renditions: import("./catalog.js").Rendition[]): boolean;

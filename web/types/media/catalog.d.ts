@@ -62,11 +62,13 @@ export type Rendition = {
      */
     broadcast?: string;
     /**
-     * in a transcoder's catalog: the track and the run that it is made of
+     * in a transcoder's catalog: the track and the run that it is
+     * made of; fallback: it is only for a browser that cannot decode that track
      */
     transcoded?: {
         from: string;
         run: string;
+        fallback?: boolean;
     };
     /**
      * once that is merged into its source's: the name of the transcoder's track

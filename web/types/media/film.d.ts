@@ -1,25 +1,32 @@
-/** @typedef {{ rendition: import("./catalog.js").Rendition, sequence: Sequence<any>, reception: Reception, close: () => void,
- *   came: number, resumed: number, starved: number, held: (() => void)[] | null }} Playing came: when its last frame did;
- *   resumed: when a subscription began to bring what it had missed; held: what a trial has brought, until the engine takes it */
+/** @typedef {{ rendition: import("./catalog.js").Rendition, sequence: Sequence<any>, reception: Reception, liveness: Liveness,
+ *   close: () => void, came: number, link: import("../chooser/link.js").Link | null, resumed: number, held: (() => void)[] | null }} Playing
+ *   came: when its last frame did; link: over which, while that subscription lasts; resumed: when a subscription began to bring
+ *   what it had missed; held: what a trial has brought, until the engine takes it */
 export class Film extends EventTarget {
     /** @param {Engine} engine */
     constructor(engine: Engine);
-    quality: Quality;
-    /** Whether the viewer has chosen audio alone. */
-    audioOnly: boolean;
-    /** Whether the line is too slow for the lowest rendition, or for the one that the viewer has chosen. */
-    slow: boolean;
+    /** Which video plays, here and in recordings. */
+    quality: Selection;
     /** The least that the jitter buffer holds, in milliseconds. */
     buffer: number;
-    /** Tells the size of the player in device pixels, and whether it can be heard. */
-    viewer: () => {
-        size: number[];
-        audible: boolean;
-    };
     /** When the relay announced the broadcast; null: it is not live. @type {number | null} */
     announced: number | null;
     /** Whether it was live, and is no more. */
     ended: boolean;
+    set audioOnly(audioOnly: boolean);
+    /** Whether the viewer has chosen audio alone. */
+    get audioOnly(): boolean;
+    set viewer(viewer: () => {
+        size: number[];
+        audible: boolean;
+    });
+    /** Tells the size of the player in device pixels, and whether it can be heard. */
+    get viewer(): () => {
+        size: number[];
+        audible: boolean;
+    };
+    /** Whether the line is too slow for the lowest rendition, or for the one that the viewer has chosen. */
+    get slow(): boolean;
     /** The qualities of the picture, the best first, and the index of the one that plays. */
     get qualities(): {
         list: import("./catalog.js").Rendition[];
@@ -55,7 +62,7 @@ export class Film extends EventTarget {
     get edge(): number;
     /** The timestamp that is on. The engine counts in those within the frames, which some publishers take from another clock. */
     get position(): number;
-    /** Whether anything comes. */
+    /** Whether anything comes, or else the picture is still: video without audio may send nothing then. */
     get flows(): boolean;
     /** When the picture at a timestamp was taken, in milliseconds since 1970; null: the publisher does not say.
      * @param {number} pts in milliseconds */
@@ -72,19 +79,21 @@ export class Film extends EventTarget {
  */
 export type Engine = import("./codecs.js").Codecs | import("./buffers.js").Buffers;
 /**
- * came: when its last frame did;
- *  resumed: when a subscription began to bring what it had missed; held: what a trial has brought, until the engine takes it
+ * came: when its last frame did; link: over which, while that subscription lasts; resumed: when a subscription began to bring
+ * what it had missed; held: what a trial has brought, until the engine takes it
  */
 export type Playing = {
     rendition: import("./catalog.js").Rendition;
     sequence: Sequence<any>;
     reception: Reception;
+    liveness: Liveness;
     close: () => void;
     came: number;
+    link: import("../chooser/link.js").Link | null;
     resumed: number;
-    starved: number;
     held: (() => void)[] | null;
 };
-import { Quality } from "./quality.js";
+import { Selection } from "../abr/selection.js";
 import { Sequence } from "./sequence.js";
 import { Reception } from "../abr/reception.js";
+import { Liveness } from "./liveness.js";

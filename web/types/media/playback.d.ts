@@ -1,10 +1,11 @@
 /** @typedef {import("./replay.js").RecordedTrack} RecordedTrack */
-/** What is fed of a kind. begun: the engine is ready for it; from: the position at which it began; fed: the highest time that it has had.
- * @typedef {{ reader: TrackReader, begun: boolean, from: number, fed: number }} Lane */
+/** What is fed of a kind. begun: the engine is ready for it; from: the position at which it began; fed: the highest time that it has had;
+ * joining: it began during playback, and has not caught up yet.
+ * @typedef {{ reader: TrackReader, begun: boolean, from: number, fed: number, joining: boolean }} Lane */
 /** What an engine plays by. @typedef {{ readonly position: number, readonly running: boolean }} PlaybackClock */
 /** @typedef {object} Options
  * @property {Pick<typeof import("../chooser/clock.js").clock, "now" | "sleep">} clock
- * @property {import("./quality.js").Quality} quality
+ * @property {import("../abr/selection.js").Selection} quality
  * @property {() => string} audioTrack the name of the one that the viewer has chosen
  * @property {(bytes: number) => void} came
  * @property {(rendition: import("./catalog.js").Rendition) => void} failed no track of its kind can be decoded
@@ -22,6 +23,8 @@ export class Playback {
     get position(): number;
     get replay(): import("./replay.js").Replay;
     get running(): boolean;
+    /** How much of all tracks has arrived beyond the position. */
+    get ahead(): number;
     /** @param {boolean} paused */
     set paused(paused: boolean);
     /** @param {import("./film.js").Engine} engine that replaces one that is closed */
@@ -40,13 +43,15 @@ export class Playback {
 }
 export type RecordedTrack = import("./replay.js").RecordedTrack;
 /**
- * What is fed of a kind. begun: the engine is ready for it; from: the position at which it began; fed: the highest time that it has had.
+ * What is fed of a kind. begun: the engine is ready for it; from: the position at which it began; fed: the highest time that it has had;
+ * joining: it began during playback, and has not caught up yet.
  */
 export type Lane = {
     reader: TrackReader;
     begun: boolean;
     from: number;
     fed: number;
+    joining: boolean;
 };
 /**
  * What an engine plays by.
@@ -57,7 +62,7 @@ export type PlaybackClock = {
 };
 export type Options = {
     clock: Pick<typeof import("../chooser/clock.js").clock, "now" | "sleep">;
-    quality: import("./quality.js").Quality;
+    quality: import("../abr/selection.js").Selection;
     /**
      * the name of the one that the viewer has chosen
      */

@@ -1,7 +1,8 @@
+/** @typedef {import("./catalog.js").Rendition} Rendition */
+/** @typedef {import("./catalogs.js").Catalog} Catalog */
 /** The broadcast that has a rendition's track. In hang a reference resolves like a relative URL, and one that leads above the
  * root names nothing: then this throws. @param {Rendition} rendition @param {string} source the broadcast that is played */
 export function broadcastOf({ broadcast, track }: Rendition, source: string): string;
-export function isRemote({ broadcast, track }: Rendition): boolean;
 export class Renditions {
     source: Catalog;
     transcoded: Catalog | null;

@@ -32,10 +32,11 @@ export class Replay {
      * @param {string} track @returns {DataIndex} */
     dataIndex(track: string): DataIndex;
     /** Yields the payloads of a group. Throws as Session.fetch does, and when the connection changes.
-     * @param {RecordedTrack} track @param {{ sequence: number }} group @param {AbortSignal} signal */
+     * @param {RecordedTrack} track @param {{ sequence: number }} group @param {AbortSignal} signal
+     * @param {(response: import("../moq.js").Group) => void} answered is called when the group begins to arrive */
     fetch({ rendition }: RecordedTrack, group: {
         sequence: number;
-    }, signal: AbortSignal): AsyncGenerator<Uint8Array<ArrayBufferLike>, void, unknown>;
+    }, signal: AbortSignal, answered: (response: import("../moq.js").Group) => void): AsyncGenerator<Uint8Array<ArrayBufferLike>, void, unknown>;
     /** Says that no frame of a group is due, so that the chooser does not take the silence for a dead relay. @param {object} group */
     rest(group: object, link?: import("../chooser/link.js").Link): void;
     /** Asks the relay for the first group that the recording has from one on.

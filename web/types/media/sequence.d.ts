@@ -4,6 +4,8 @@ export class Sequence<T> {
     constructor(out: (frame: T) => void);
     /** The group at which another subscription has to begin so that no frame is missing; -1 = none has come. */
     get next(): number;
+    /** The number of the newest group that has come; -1 = none. */
+    get newest(): number;
     /** Whether a group that comes is of another publisher. @param {number} now @param {number} number */
     foreign(now: number, number: number): boolean;
     /** A group has come. Returns what takes its frames, and null at its end; null: it is too late for it.

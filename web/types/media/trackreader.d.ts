@@ -1,6 +1,13 @@
 /** @typedef {{ payload: Uint8Array, first: boolean, from: number, to: number }} RecordedFrame first: of its group; from, to: the
  *   timestamps of its first and last sample */
-/** @typedef {{ sequence: number, frames: RecordedFrame[], state: "open" | "done" | "missing" }} FetchedGroup */
+/** @typedef {object} FetchedGroup
+ * @property {number} sequence
+ * @property {"open" | "done" | "missing"} state
+ * @property {RecordedFrame[]} frames that have not been taken
+ * @property {RecordedFrame[]} unmeasured frames that came before an earlier group was complete
+ * @property {number} from the timestamp of its first frame; NaN: that has not come
+ * @property {number} arrived how much of its media has come
+ * @property {AbortController} quit */
 export class TrackReader {
     /** @param {import("./replay.js").Replay} replay @param {import("./replay.js").RecordedTrack} track @param {number} time
      * @param {Pick<typeof import("../chooser/clock.js").clock, "now" | "sleep">} clock
@@ -8,11 +15,15 @@ export class TrackReader {
     constructor(replay: import("./replay.js").Replay, track: import("./replay.js").RecordedTrack, time: number, clock: Pick<typeof import("../chooser/clock.js").clock, "now" | "sleep">, came: (bytes: number) => void);
     /** By how much the timestamps in the frames are ahead of the timeline's; null: no frame has come. @type {number | null} */
     skew: number | null;
+    /** How its frames arrive. */
+    download: Download;
     track: import("./replay.js").RecordedTrack;
     /** Whether the track has ended, and all of it was taken. */
     get done(): boolean;
     /** Whether all was taken that is recorded so far. */
     get drained(): boolean;
+    /** The timestamp up to which frames have arrived without a gap; -Infinity: none waits. */
+    get reach(): number;
     /** How long a group lasts on average. */
     get step(): number;
     /** The next frame; undefined: it is not there yet. It also starts the fetches that are due. */
@@ -22,6 +33,8 @@ export class TrackReader {
     /** The track has stopped: its open group may bring more, but nothing is due. */
     rest(): void;
     close(): void;
+    /** Gives up a group that is still arriving when a later one is due. @param {number} time */
+    catchUp(time: number): void;
     #private;
 }
 /**
@@ -36,6 +49,23 @@ export type RecordedFrame = {
 };
 export type FetchedGroup = {
     sequence: number;
-    frames: RecordedFrame[];
     state: "open" | "done" | "missing";
+    /**
+     * that have not been taken
+     */
+    frames: RecordedFrame[];
+    /**
+     * frames that came before an earlier group was complete
+     */
+    unmeasured: RecordedFrame[];
+    /**
+     * the timestamp of its first frame; NaN: that has not come
+     */
+    from: number;
+    /**
+     * how much of its media has come
+     */
+    arrived: number;
+    quit: AbortController;
 };
+import { Download } from "../abr/download.js";

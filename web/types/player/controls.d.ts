@@ -83,9 +83,14 @@ export type View = {
      */
     audioOnly: boolean;
     /**
+     * a pause has just ended at the live edge, although there is a recording
+     */
+    resumedLive: boolean;
+    /**
      * picture-in-picture is possible
      */
     floats: boolean;
+    canFullScreen: boolean;
     /**
      * it fills the screen now
      */

@@ -30,6 +30,8 @@ export class NativeHLS {
     get behindLive(): boolean;
     /** @returns {[number, number] | null} */
     get seekable(): [number, number] | null;
+    /** Seconds of media that have arrived beyond the position. */
+    get ahead(): number;
     /** @param {number} volume */
     set volume(volume: number);
     /** The browser loads what it needs. */

@@ -1,5 +1,5 @@
 /** What it needs of the live broadcast.
- * @typedef {Pick<import("../media/film.js").Film, "announced" | "ended" | "run" | "edge" | "position" | "suspended" | "paused">} Live */
+ * @typedef {Pick<import("../media/film.js").Film, "announced" | "ended" | "run" | "edge" | "position" | "qualities" | "suspended" | "paused">} Live */
 /** @typedef {import("../media/playback.js").Options & { run: string }} Options run: the one to play; "" = the newest */
 export class Rewind {
     /** @param {Live} live @param {import("../media/film.js").Engine} engine @param {Options} options */
@@ -14,6 +14,10 @@ export class Rewind {
     get seekable(): [number, number] | null;
     /** null: there is no recording to tell it by. */
     get currentTime(): number;
+    /** Seconds of media that have arrived beyond the position, live or in a recording. */
+    get ahead(): number;
+    /** Whether a pause has just ended at the live edge, because the line carries no rendition of the recording. */
+    get resumedLive(): boolean;
     /** Whether the recording has an end. */
     get complete(): boolean;
     get seeking(): boolean;
@@ -21,7 +25,7 @@ export class Rewind {
     get behindLive(): boolean;
     /** @returns {import("./state.js").Recording | null} null: it shows the live broadcast, if there is one */
     get state(): import("./state.js").Recording | null;
-    /** A pause keeps the position, if there is a recording. @param {boolean} paused */
+    /** A pause keeps the position, if there is a recording and the line carries it. @param {boolean} paused */
     set paused(paused: boolean);
     /** @param {import("../media/film.js").Engine} engine */
     set engine(engine: import("../media/film.js").Engine);
@@ -42,7 +46,7 @@ export class Rewind {
 /**
  * What it needs of the live broadcast.
  */
-export type Live = Pick<import("../media/film.js").Film, "announced" | "ended" | "run" | "edge" | "position" | "suspended" | "paused">;
+export type Live = Pick<import("../media/film.js").Film, "announced" | "ended" | "run" | "edge" | "position" | "qualities" | "suspended" | "paused">;
 /**
  * run: the one to play; "" = the newest
  */

@@ -48,10 +48,14 @@ export class Screen {
     get audible(): boolean;
     /** @param {number} volume 0 to 1 */
     set volume(volume: number);
-    /** Whether picture-in-picture is possible. It takes the video element, which plays only CMAF. */
-    get floats(): boolean;
-    /** Enters picture-in-picture. */
-    float(): Promise<PictureInPictureWindow>;
+    /** Whether the video element could play the video, which takes CMAF. */
+    get fitsVideoElement(): boolean;
+    /** Whether it plays on the canvas and through Web Audio. */
+    get usesWebCodecs(): boolean;
+    /** Whether the engine has paused the video element to wait for media. */
+    get waiting(): boolean;
+    useVideoElement(): void;
+    useBestEngine(): void;
     close(): void;
     #private;
 }

@@ -11,6 +11,8 @@ export class Seat {
     /** The URL of the relay in use, and the name of the broadcast. */
     relay: string;
     name: string;
+    /** The URL of the stream's thumbnail; "" = the control API has named none. */
+    thumbnail: string;
     /** @type {import("./state.js").Obstacle | null} */
     obstacle: import("./state.js").Obstacle | null;
     /** @type {import("./state.js").Denial | null} */

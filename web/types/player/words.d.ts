@@ -37,6 +37,7 @@ export namespace WORDS {
     let silent: string;
     let slow: string;
     let slowAudioOnly: string;
+    let resumedLive: string;
     let settings: string;
     let volume: string;
     let audioTrack: string;

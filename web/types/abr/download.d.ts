@@ -1,0 +1,10 @@
+export class Download extends Arrivals {
+    /** Follows a fetched group until it is over. @param {import("../moq.js").Group} response */
+    follow(response: import("../moq.js").Group): void;
+    /** A group is about to play. That is the moment for a trial, however long ago the group arrived. @param {number} now */
+    due(now: number): void;
+    /** Returns the bytes that have arrived since the last call. @param {number} now @param {number} ahead how much is buffered */
+    poll(now: number, ahead: number): number;
+    #private;
+}
+import { Arrivals } from "./arrivals.js";

@@ -1,0 +1,27 @@
+export class Selection {
+    /** The index of the rendition that the viewer has chosen; -1 = automatic. */
+    fixed: number;
+    /** Whether the viewer has chosen audio alone. */
+    audioOnly: boolean;
+    /** Whether nobody can see the video. */
+    hidden: boolean;
+    /** Whether the line is too slow for the lowest rendition, or for the one that the viewer has chosen. */
+    slow: boolean;
+    /** Tells the size of the player in device pixels, and whether it can be heard. */
+    viewer: () => {
+        size: number[];
+        audible: boolean;
+    };
+    /** Whether video is to be received at all.
+     * @param {{ needed: boolean, audio: boolean }} facts needed: playback stops without video; audio: there is some */
+    wantsVideo({ needed, audio }: {
+        needed: boolean;
+        audio: boolean;
+    }): boolean;
+    /** Call it at least ten times a second. The ladder may be empty.
+     * @param {number} now in milliseconds @param {Omit<import("./rule.js").Facts, "size" | "audible" | "fixed">} facts */
+    decide(now: number, facts: Omit<import("./rule.js").Facts, "size" | "audible" | "fixed">): import("./rule.js").Decision;
+    /** Whether the line is known to carry none of some renditions. @param {import("./ladder.js").Step[]} ladder */
+    excludes(ladder: import("./ladder.js").Step[]): boolean;
+    #private;
+}

@@ -1,0 +1,9 @@
+export class Viewport {
+    /** Watches an element until the signal aborts. @param {HTMLElement} host @param {() => void} changed @param {AbortSignal} signal */
+    constructor(host: HTMLElement, changed: () => void, signal: AbortSignal);
+    /** Whether the player is in or near the viewport. An element with display: none is not. */
+    get onScreen(): boolean;
+    /** Width and height in device pixels, at least 1. */
+    get pixels(): number[];
+    #private;
+}
