@@ -38,6 +38,10 @@ func TestPlayerPlaysWhateverIsSent(t *testing.T) {
 		p := open(t, "ac3.ts")
 		p.Wait(t, `window.film?.().pictures > 5 && `+parts+`.textContent.includes("cannot play the audio (ac-3)")`, nil)
 		expect(t, p, parts+`.querySelector("canvas").hidden`, "false")
+
+		p.Evaluate(t, player+`.hidden = true`, nil) // then nothing arrives, which is no stall
+		p.Wait(t, player+`.stats.hidden && `+player+`.stats.bitrate === 0 && !`+player+`.stats.playing`, nil)
+		expect(t, p, player+`.state`, "live")
 	})
 	t.Run("H.265 and AC-3 with a worker that comes later", func(t *testing.T) {
 		p := open(t, "hevc.ts")

@@ -100,6 +100,11 @@ export class Film extends EventTarget {
     return { list: audio, now: Math.max(audio.findIndex((r) => r.name === this.#audio), audio.length > 0 ? 0 : -1) };
   }
 
+  /** Whether the browser decodes the video or the audio only as a transcoder makes it, which no recording has. */
+  get substituted() {
+    return this.#renditions.substituted;
+  }
+
   /** The name of the audio track that the viewer has chosen; "" = none. */
   get audioTrack() {
     return this.#audio;
@@ -189,7 +194,8 @@ export class Film extends EventTarget {
   set hidden(hidden) {
     this.quality.hidden = hidden;
     this.#choose();
-    if (this.#playing.length === 0 && !this.#suspended) this.#link?.idle(); // that no frame comes is no fault of the relay
+    const receives = this.#playing.some((p) => this.#decodes(p.rendition));
+    if (!receives && !this.#suspended) this.#link?.idle(); // that no frame comes is no fault of the relay
   }
 
   #say(type, detail) {
@@ -263,6 +269,18 @@ export class Film extends EventTarget {
     return this.#renditions.list(performance.now(), kind);
   }
 
+  /** A rendition that the browser has refused stays chosen if there is no other, but is not subscribed to.
+   * @param {import("./catalog.js").Rendition} rendition */
+  #decodes({ codec }) {
+    return !this.#renditions.rejected.has(codec);
+  }
+
+  /** The audio that is received, if there is any. */
+  get #heard() {
+    const audio = this.#newest("audio");
+    return audio && this.#decodes(audio.rendition) ? audio : undefined;
+  }
+
   /** The lowest video that the publisher sends itself. */
   get #original() {
     return this.catalog.video.findLast((r) => !isRemote(r));
@@ -271,9 +289,10 @@ export class Film extends EventTarget {
   /** Plays what is best now of each kind. */
   #choose() {
     const { list, now } = this.audioTracks, sound = list[now], link = this.#link;
-    if (link) link.continuous = Boolean(sound) || this.#suspended || this.#delivered !== link;
+    const audio = sound !== undefined && this.#decodes(sound);
+    if (link) link.continuous = audio || this.#suspended || this.#delivered !== link;
     if (this.#paused || this.#suspended) return this.#leave(() => false);
-    const ladder = this.quality.wantsVideo({ needed: this.#engine.needsVideo, audio: Boolean(sound) }) ? this.#list("video") : [];
+    const ladder = this.quality.wantsVideo({ needed: this.#engine.needsVideo, audio }) ? this.#list("video") : [];
     const { play, trial, check, limited } = this.#decide(ladder), picture = ladder[play];
     this.#engine.cushion(this.buffer, limited ? RESERVE[this.#session.kind] : 0);
     if (this.#engine.expect([sound, picture].filter(Boolean))) this.#leave(() => false);
@@ -284,7 +303,7 @@ export class Film extends EventTarget {
 
   /** @param {import("./catalog.js").Rendition[]} ladder @returns {import("../abr/rule.js").Decision} */
   #decide(ladder) {
-    const now = performance.now(), video = this.#newest("video"), audio = this.#newest("audio");
+    const now = performance.now(), video = this.#newest("video"), audio = this.#heard;
     const decision = this.quality.decide(now, {
       ladder, original: this.#original, bytes: this.#bytes, partial: !this.#engine.needsVideo,
       video: video?.reception, audio: audio?.reception, trial: this.#trial?.reception,
@@ -440,7 +459,7 @@ export class Film extends EventTarget {
 
   /** Counts what has arrived, and notices a broadcast that has stopped while ours goes on. @param {number} now @param {Playing} playing */
   #measure(now, playing) {
-    const { rendition, reception, liveness } = playing, bytes = reception.poll(now), audio = this.#newest("audio");
+    const { rendition, reception, liveness } = playing, bytes = reception.poll(now), audio = this.#heard;
     this.#bytes += bytes;
     if (bytes > 0) return liveness.reset();
     if (!isRemote(rendition) || audio && now - audio.came >= PAUSE) return; // without audio it is the line that has stopped

@@ -36,6 +36,12 @@ export class Renditions {
     return preferring(decodable, (r) => now >= (this.#failed.get(r.name)?.until ?? now));
   }
 
+  /** Whether the video or the audio can be decoded only as a transcoder makes it. */
+  get substituted() {
+    const decodable = (/** @type {Rendition} */ r) => !this.rejected.has(r.codec);
+    return /** @type {const} */ (["video", "audio"]).some((kind) => !this.source[kind].some(decodable) && this.#merged(kind).some(decodable));
+  }
+
   /** A rendition cannot be received, so neither can the others of its broadcast. @param {number} now @param {Rendition} rendition */
   failed(now, { kind, name, broadcast, track }) {
     const all = this.#merged(kind), before = this.#failed.get(name);

@@ -195,7 +195,7 @@ export class Pipeline {
   /** What the controls show of tracks and their faults. @param {Words} words */
   tracks(words) {
     const { film, rewind, failures } = this.screen, { video, audio, selected } = this.offer, steps = video.list.length;
-    const optional = steps > 0 && audio.now >= 0; // the video is
+    const optional = steps > 0 && this.hasAudio; // the video is
     const receiving = !this.hls && (isPlaying(this.#state) || this.#state === "buffering" && rewind.playback !== null);
     return {
       blocked: this.#volume > 0 && !this.output.audible && this.hasAudio, silent: this.hls ? "" : failures.audio,
@@ -244,11 +244,11 @@ export class Pipeline {
     this.#closePrevious();
   }
 
-  /** Whether a live broadcast brings nothing only because it has no audio, and nobody sees its video. */
+  /** Whether a live broadcast brings nothing only because it has no audio that plays, and nobody sees its video. */
   get #resting() {
-    const { film, qualities, audioTracks, rewind } = this.screen;
+    const { film, qualities, rewind } = this.screen;
     const live = this.seat.session !== null && film.announced !== null && !rewind.playback;
-    return this.#hidden && live && qualities.list.length > 0 && qualities.now < 0 && audioTracks.list.length === 0;
+    return this.#hidden && live && qualities.list.length > 0 && qualities.now < 0 && !this.hasAudio;
   }
 
   /** The state of Media over QUIC. @param {number} now @param {{ chosen: boolean, played: boolean }} facts */

@@ -19,7 +19,8 @@ const PROBATION = 10_000;
 const MOST = 2000;
 
 /** What it needs of the live broadcast.
- * @typedef {Pick<import("../media/film.js").Film, "announced" | "ended" | "run" | "edge" | "position" | "qualities" | "suspended" | "paused">} Live */
+ * @typedef {Pick<import("../media/film.js").Film, "announced" | "ended" | "run" | "edge" | "position" | "qualities" | "substituted" |
+ *   "suspended" | "paused">} Live */
 
 /** @typedef {import("../media/playback.js").Options & { run: string }} Options run: the one to play; "" = the newest */
 
@@ -80,7 +81,8 @@ export class Rewind {
     return (this.playback?.ahead ?? (edge === null || position === null ? 0 : Math.max(edge - position, 0))) / 1000;
   }
 
-  /** Whether a pause has just ended at the live edge, because the line carries no rendition of the recording. */
+  /** Whether a pause has just ended at the live edge, because the recording has no rendition that the line carries and the
+   * browser decodes. */
   get resumedLive() {
     return !this.playback && this.#options.clock.now() - this.#resumed < NOTICE;
   }
@@ -270,14 +272,14 @@ export class Rewind {
     return (time - Number(this.#origin)) / 1000;
   }
 
-  /** Pauses the live broadcast. That can have lower renditions than its recording: a transcoder's. @param {number} position */
+  /** Pauses the live broadcast. That can have renditions which its recording lacks: a transcoder's. @param {number} position */
   #pauseAt(position) {
     const { list, now } = this.#live.qualities;
     const recorded = this.#replay?.tracks.filter((t) => t.rendition.kind === "video" && t.end === Infinity).map((t) => t.rendition) ?? [];
     const belowRecording = (/** @type {import("../abr/ladder.js").Step | undefined} */ step) => (
       step !== undefined && recorded.length > 0 && !recorded.some((other) => within(other, step))
     );
-    if (belowRecording(list[now]) && this.#options.quality.excludes(recorded)) {
+    if (this.#live.substituted || belowRecording(list[now]) && this.#options.quality.excludes(recorded)) {
       this.#held = position;
       this.#live.paused = true;
       return;

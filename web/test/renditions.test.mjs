@@ -38,6 +38,20 @@ test("its AAC only stands in for Opus that cannot be played", () => {
   assert.deepEqual(audio(), [["audio", "aac.a", "mp4a.40.2", "de"]]);
 });
 
+test("a transcoder substitutes for a source only if that cannot be decoded and its own tracks can", () => {
+  const renditions = merged();
+  assert.equal(renditions.substituted, false);
+  renditions.rejected.add("opus");
+  assert.equal(renditions.substituted, true);
+  renditions.rejected.add("mp4a.40.2");
+  assert.equal(renditions.substituted, false);
+  renditions.source.video[0].codec = "hvc1";
+  renditions.rejected.add("hvc1");
+  assert.equal(renditions.substituted, true);
+  renditions.transcoded = null;
+  assert.equal(renditions.substituted, false);
+});
+
 test("a broadcast that fails is left out for longer each time, but not its successor", () => {
   const renditions = merged(), [, failing] = renditions.list(0, "video"), counts = (...times) => times.map((now) => renditions.list(now, "video").length);
   renditions.failed(0, failing);

@@ -487,6 +487,14 @@ test("a pause ends at the live edge, and says so, if the line carries no renditi
   assert.equal(rewind.resumedLive, false);
 });
 
+test("a pause ends at the live edge, and says so, if the browser decodes only what a transcoder makes of the source", async () => {
+  const { rewind, session, pass } = await watching({ ended: false }, { ...LIVE, substituted: true });
+  rewind.paused = true;
+  await pass(1000);
+  rewind.paused = false;
+  assert.deepEqual([rewind.state, rewind.resumedLive, session.fetched], [null, true, []]);
+});
+
 test("such a pause keeps the position if the broadcast ends meanwhile", async () => {
   const { rewind, live, pass } = await behindNarrowLine(true);
   rewind.paused = true;
