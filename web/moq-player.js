@@ -182,7 +182,8 @@ export class MoqPlayer extends PlayerAttributes {
   /** Resumes where it was paused or, without a recording, at the live edge. After the end it plays the recording from its start.
    * It does not wait for media: the event playing tells of that. */
   async play() {
-    if (this.ended && this.seekable.length > 0) this.currentTime = this.seekable.start(0);
+    const atEnd = this.ended || this.currentTime >= this.duration; // a pause hides the state "ended"
+    if (atEnd && this.seekable.length > 0) this.currentTime = this.seekable.start(0);
     if (this.#resumeLive && this.#deck?.behindLive) this.seekToLive();
     else this.#setPaused(false);
   }
@@ -312,9 +313,11 @@ export class MoqPlayer extends PlayerAttributes {
     return this.#pipeline.hidden ? [1, 1] : this.#viewport.pixels;
   }
 
-  /** Whether anybody can see the video. A player that is off screen still loads a frame: pages wait for one before they show it. */
+  /** Whether anybody can see the video. A player that is off screen still loads a frame, if it can be drawn: pages wait for one
+   * before they show the player. */
   get #visible() {
-    return this.#presentation.native || !document.hidden && (this.#viewport.onScreen || this.#pipeline.screen.frames === 0);
+    if (this.#presentation.native) return true;
+    return !document.hidden && (this.#viewport.onScreen || this.#pipeline.screen.frames === 0 && this.#viewport.drawn);
   }
 
   #makeControls() {
@@ -409,7 +412,17 @@ export class MoqPlayer extends PlayerAttributes {
     this.#showCaptions();
     this.#showControls(pipeline);
     const detail = { state, message: this.#text };
-    for (const type of events) this.dispatchEvent(type === "state" ? new CustomEvent(type, { detail }) : new Event(type));
+    for (const type of events) {
+      if (type === "state") this.dispatchEvent(new CustomEvent(type, { detail }));
+      else if (type === "waiting") this.#tellWaiting();
+      else this.#tell(type);
+    }
+  }
+
+  /** To pages, "waiting" is the chooser's event. Only inside media-chrome, whose spinner listens for nothing else, is it also a
+   * media element's. It has the chooser's fields then, for the page's own listeners. */
+  #tellWaiting() {
+    if (this.slot === "media") this.dispatchEvent(new CustomEvent("waiting", { detail: { full: false, waitMs: 0 } }));
   }
 
   /** @param {Pipeline} pipeline */

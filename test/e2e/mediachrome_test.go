@@ -8,6 +8,7 @@ import (
 
 	"github.com/moqmesh/moqmesh/internal/test/testbrowser"
 	"github.com/moqmesh/moqmesh/internal/test/testmedia"
+	"github.com/moqmesh/moqmesh/internal/test/testproc"
 	"github.com/moqmesh/moqmesh/internal/test/testtool"
 )
 
@@ -39,7 +40,7 @@ func TestPlayerInMediaChrome(t *testing.T) {
 	t.Parallel()
 	b := testbrowser.Shared(t)
 	origin, edge := testmedia.StartRecorded(t)
-	testmedia.Publish(t, origin, "cam.hang", loopClip(t, tinyVideo+" -map 0:v -map 0:v -map 0:a -map 0:a -s:v:0 128x96"))
+	publisher := testmedia.Publish(t, origin, "cam.hang", loopClip(t, tinyVideo+" -map 0:v -map 0:v -map 0:a -map 0:a -s:v:0 128x96"))
 	mux := http.NewServeMux()
 	library := http.Dir(testtool.Root(testbrowser.ToolsDir, "node_modules/media-chrome/dist"))
 	mux.Handle("GET /media-chrome/", http.StripPrefix("/media-chrome/", http.FileServer(library)))
@@ -61,9 +62,11 @@ func TestPlayerInMediaChrome(t *testing.T) {
 
 	p.Become(t, `says("mediatargetlivewindow") === "Infinity" && Number(says("mediaseekable")?.split(":")[1]) > 4`)
 	p.Become(t, `navigator.mediaSession.playbackState === "playing" && navigator.mediaSession.metadata.title === "The final" && silence.currentTime > 0`)
-	p.Evaluate(t, `handlers.seekbackward({ seekOffset: 1000 })`, nil)
+	p.Evaluate(t, `new MutationObserver(() => { window.spun = true; }).observe(controller, { attributeFilter: ["medialoading"] });
+		handlers.seekbackward({ seekOffset: 1000 })`, nil)
 	awaitReplayFrames(t, p)
-	p.Become(t, `says("mediatimeislive") === null`)
+	p.Become(t, `says("mediatimeislive") === null && says("medialoading") === null`)
+	expect(t, p, `window.spun`, "true")
 	p.Screenshot(t, "media-chrome")
 
 	p.Click(t, "media-controller") // on the video
@@ -83,5 +86,12 @@ func TestPlayerInMediaChrome(t *testing.T) {
 	p.Become(t, `says("mediaisfullscreen") !== null && `+player+`.clientWidth === innerWidth`)
 	p.Click(t, "media-mute-button")
 	p.Become(t, player+`.muted && says("mediavolumelevel") === "off" && navigator.mediaSession.playbackState === "none" && handlers.play === null`)
+
+	testproc.Terminate(t, publisher)
+	p.Become(t, player+`.ended && Number.isFinite(`+player+`.duration)`)
+	p.Click(t, "media-play-button") // it pauses first, since the player waits for the broadcast to return
+	p.Become(t, `says("mediapaused") !== null`)
+	p.Click(t, "media-play-button")
+	awaitReplayFrames(t, p)
 	expectNoExceptions(t, p)
 }

@@ -96,6 +96,27 @@ func TestPlayerOutOfSight(t *testing.T) {
 	expectNoExceptions(t, p)
 }
 
+// TestPlayerInAFrameOutOfSight: Chromium does not draw a frame of another origin that is off screen, so a player in it never gets
+// to show its first picture. It stops receiving video all the same.
+func TestPlayerInAFrameOutOfSight(t *testing.T) {
+	t.Parallel()
+	b, r := testbrowser.Shared(t), testrelay.Start(t, testrelay.Config{})
+	testmedia.Publish(t, r, "cam.hang", loopClip(t, tinyVideo+" -an"))
+	mux := http.NewServeMux()
+	mux.HandleFunc("GET /embed", func(w http.ResponseWriter, _ *http.Request) {
+		_, _ = fmt.Fprintf(w, `<!doctype html><moq-player src="%scam.hang" certificate="%s"></moq-player><script type="module">
+			import "/moqmesh/moq-player.js";
+			setInterval(() => parent.postMessage(%s.stats, "*"), 100);
+		</script>`, r.URL("https"), r.Fingerprint, player)
+	})
+	p := b.OpenURL(t, "embedder", servePlayer(t, http.NewServeMux()))
+	p.Evaluate(t, `window.stats = {}; window.onmessage = ({ data }) => { stats = data; };
+		document.body.innerHTML = '<iframe src="`+servePlayer(t, mux)+`/embed" style="margin-top: 400vh"></iframe>'`, nil)
+	p.Become(t, `stats.hidden === true && stats.transport !== "" && stats.bitrate === 0`)
+	p.Evaluate(t, `document.querySelector("iframe").scrollIntoView()`, nil)
+	p.Become(t, `!stats.hidden && stats.frames > 10`)
+}
+
 // TestPlayerOnAnIPhone gives Chromium an iPhone's API for full screen, with WebKit's rules: only a video element has it, and only
 // one that has loaded its metadata. This tests the player's side; no iPhone has run it.
 func TestPlayerOnAnIPhone(t *testing.T) {
@@ -117,6 +138,10 @@ func TestPlayerOnAnIPhone(t *testing.T) {
 		};
 	})()`, nil)
 	addPlayer(t, p, map[string]any{"src": r.URL("https") + "cam.hang", "certificate": r.Fingerprint})
+	awaitFrames(t, p)
+	p.Evaluate(t, player+`.pause()`, nil) // the video element would get no frame, and leave the player black
+	expect(t, p, `[`+player+`.webkitSupportsFullscreen, part("#full").hidden, part("#float").hidden]`, "false,true,true")
+	p.Evaluate(t, player+`.play()`, nil)
 	awaitFrames(t, p)
 	p.Evaluate(t, `part("#full").click()`, nil)
 	p.Become(t, `part("canvas").hidden && !part("video").paused`)

@@ -1,6 +1,6 @@
 // Derives the properties and events of a media element from what the player is doing. It has no clock: times are given.
 
-import { isError, isPlaying } from "./state.js";
+import { isBusy, isError, isPlaying } from "./state.js";
 
 /** Seconds behind its position within which a player that plays live still counts as live: pages read the two at different times. */
 const LIVE_MARGIN = 1;
@@ -108,6 +108,8 @@ export class MediaState {
     if (isPlaying(state)) return ["playing"];
     if (state === "ended") return ["ended"];
     if (isError(state)) return ["error"];
-    return isPlaying(this.state) && state !== "paused" && !this.seeking ? ["stalled"] : [];
+    const events = this.played && isBusy(state) && !isBusy(this.state) ? ["waiting"] : [];
+    if (isPlaying(this.state) && state !== "paused" && !this.seeking) events.push("stalled");
+    return events;
   }
 }

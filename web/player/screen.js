@@ -133,10 +133,11 @@ export class Screen {
     this.#engine.volume = this.#volume = volume;
   }
 
-  /** Whether the video element could play the video, which takes CMAF. */
+  /** Whether the video element could play the video, which takes CMAF. It would get no frame during a live pause, or with
+   * audio alone. */
   get fitsVideoElement() {
-    const { list, now } = this.qualities;
-    return buffers.works && (list[now] ?? list[0])?.container === "cmaf" && !this.failures.video;
+    const { list, now } = this.qualities, getsFrame = now >= 0 || this.film.quality.hidden || !this.usesWebCodecs;
+    return buffers.works && getsFrame && (list[now] ?? list[0])?.container === "cmaf" && !this.failures.video;
   }
 
   /** Whether it plays on the canvas and through Web Audio. */

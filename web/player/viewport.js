@@ -10,6 +10,7 @@ export class Viewport {
   #host;
   #box = /** @type {number[] | null} */ (null); // the last size that was not empty, in CSS pixels; null = not measured yet
   #leftAt = /** @type {number | null} */ (null); // when the player left the viewport; null = it is in it
+  #frame = /** @type {{ id: number, askedAt: number } | null} */ (null); // a request for an animation frame that is open
 
   /** Watches an element until the signal aborts. @param {HTMLElement} host @param {() => void} changed @param {AbortSignal} signal */
   constructor(host, changed, signal) {
@@ -26,11 +27,19 @@ export class Viewport {
       signal.addEventListener("abort", () => observer.disconnect());
     }
     document.addEventListener("visibilitychange", changed, { signal });
+    signal.addEventListener("abort", () => cancelAnimationFrame(this.#frame?.id ?? 0));
   }
 
   /** Whether the player is in or near the viewport. An element with display: none is not. */
   get onScreen() {
     return this.#leftAt === null || performance.now() - this.#leftAt < GRACE;
+  }
+
+  /** Whether the browser draws the page. Chromium does not in a frame of another origin that is off screen. Ask again and again. */
+  get drawn() {
+    const now = performance.now();
+    this.#frame ??= { id: requestAnimationFrame(() => { this.#frame = null; }), askedAt: now };
+    return now - this.#frame.askedAt < GRACE;
   }
 
   /** Width and height in device pixels, at least 1. */

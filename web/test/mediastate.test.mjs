@@ -14,7 +14,8 @@ test("a broadcast begins, stalls and ends with a media element's events", () => 
     ["durationchange", "loadedmetadata", "loadeddata", "canplay", "resize", "targetlivewindowchange", "progress", "state", "playing", "timeupdate"]);
   assert.deepEqual(media.update(3000, live), ["progress", "timeupdate"]);
   assert.deepEqual([media.readyState, media.buffered, media.targetLiveWindow, media.liveEdgeStart], [4, [2, 2.25], 0, 1]);
-  assert.deepEqual(media.update(4000, { ...live, state: "buffering", ahead: 0 }), ["progress", "state", "stalled"]);
+  assert.deepEqual(media.update(4000, { ...live, state: "buffering", ahead: 0 }), ["progress", "state", "waiting", "stalled"]);
+  assert.deepEqual(media.update(4500, { ...live, state: "reconnecting", ahead: 0 }), ["state"]);
   assert.deepEqual(media.update(5000, { ...live, state: "ended", ahead: 0 }), ["state", "ended"]);
   assert.deepEqual([media.readyState, media.buffered], [2, null]);
 });
@@ -27,7 +28,7 @@ test("a viewer counts as live until a recording plays", () => {
   assert.ok(media.liveEdgeStart < 59.5);
   media.seeking = true;
   const rewound = { ...recorded, position: 58, behindLive: true };
-  assert.ok(!media.update(500, { ...rewound, state: "buffering", seeking: true }).includes("stalled"));
+  assert.deepEqual(media.update(500, { ...rewound, state: "buffering", seeking: true }), ["progress", "state", "waiting"]);
   assert.deepEqual(media.update(750, { ...rewound, state: "replay" }), ["timeupdate", "seeked", "state", "playing", "timeupdate"]);
   assert.ok(media.liveEdgeStart > 58);
 });
