@@ -216,7 +216,7 @@ export class Film extends EventTarget {
     this.announced = null;
     this.#say("session", { session, link, broadcast });
     this.#renditions.forgetFailures();
-    for (const playing of this.#subscribed) this.#subscribe(playing); // again, over the new session
+    for (const playing of this.#subscribed) if (this.#decodes(playing.rendition)) this.#subscribe(playing); // again, over the new session
     followTranscoded(session, broadcast, (catalog) => { if (session === this.#session) this.#renditions.transcoded = catalog; });
     const take = (/** @type {import("./catalogs.js").Catalog} */ catalog) => {
       this.#renditions.source = catalog;
