@@ -46,7 +46,7 @@ func (s recordingAPI) clip(ctx context.Context, in *clipRequest) (*oneClip, erro
 		return nil, err
 	}
 	about(ctx, "recordings", in.ID)
-	source := clipSource{scope: scope, stream: r.Stream, broadcast: r.Broadcast, run: r.Run, archives: archives, growing: r.Live, end: now()}
+	source := clipSource{scope: scope, stream: r.Stream, broadcast: r.Broadcast, run: r.Run, archives: archives, growing: r.Live, end: atDate(now())}
 	return s.issueClip(ctx, source, in.Body)
 }
 
@@ -57,7 +57,19 @@ type clipSource struct {
 	run                      string // of a timeline, one by which an HLS server finds it
 	archives                 []string
 	growing                  bool
-	end                      time.Time // of a source that is growing
+	end                      position.Position // of a source that is growing: a date, or an offset from its start
+}
+
+func atDate(date time.Time) position.Position { return position.Position{Set: true, Date: date} }
+
+// countBack returns the position that lies some time before an end, and its text.
+func countBack(end position.Position, distance time.Duration) (p position.Position, text string) {
+	if end.Date.IsZero() {
+		p = position.Position{Set: true, Offset: max(end.Offset-distance, 0)}
+		return p, p.Offset.String()
+	}
+	p = atDate(end.Date.Add(-min(distance, end.Date.Sub(time.Unix(0, 0)))))
+	return p, p.Date.Format(time.RFC3339Nano)
 }
 
 // path returns what a token has to grant for a range of the source.
@@ -120,16 +132,15 @@ func (s recordingAPI) issueClip(ctx context.Context, source clipSource, body *cl
 }
 
 // span returns the range that a request names. The end of a live recording moves, so positions that count from it are rewritten
-// as dates: the link would otherwise show ever newer parts.
-func (b *clipBody) span(now time.Time, live bool) (r position.Range, err error) {
+// as fixed ones: the link would otherwise show ever newer parts.
+func (b *clipBody) span(end position.Position, live bool) (r position.Range, err error) {
 	read := func(name string, written *string) (position.Position, error) {
 		p, err := position.Parse(*written)
 		if err != nil {
 			return p, problem(http.StatusBadRequest, name+": "+err.Error())
 		}
 		if p.FromEnd && live {
-			p = position.Position{Set: true, Date: now.Add(-min(p.Offset, now.Sub(time.Unix(0, 0))))}
-			*written = p.Date.Format(time.RFC3339Nano)
+			p, *written = countBack(end, p.Offset)
 		}
 		return p, nil
 	}

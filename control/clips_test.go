@@ -16,7 +16,7 @@ func TestClipOfALiveRecordingDoesNotMove(t *testing.T) {
 		false: {From: position.Position{Set: true, Offset: 5 * time.Minute, FromEnd: true}},
 	} {
 		asked := clipBody{From: "-5m"}
-		span, err := asked.span(at, live)
+		span, err := asked.span(atDate(at), live)
 		if inAddress, _ := position.Parse(asked.From); err != nil || span != want || inAddress != want.From {
 			t.Errorf("live %t: %+v, %q in the address, %v", live, span, asked.From, err)
 		}

@@ -9,6 +9,7 @@ import (
 	"github.com/moqmesh/moqmesh/control/internal/shows"
 	"github.com/moqmesh/moqmesh/control/internal/store"
 	"github.com/moqmesh/moqmesh/internal/controlapi/apitypes"
+	"github.com/moqmesh/moqmesh/internal/replay/position"
 )
 
 // This file has the calls for timelines, the recordings of whole shows. Those for single runs are in recordings.go.
@@ -62,11 +63,12 @@ func (s recordingAPI) timelineClip(ctx context.Context, in *timelineClipRequest)
 		return nil, store.ErrNotFound
 	}
 	about(ctx, "timelines", in.ID)
-	source := clipSource{scope: scope, stream: t.Stream, broadcast: t.Broadcast, end: now(), growing: t.State != apitypes.TimelineEnded}
-	if t.State == apitypes.TimelineWaiting {
-		source.end = t.Last
-	}
+	source := clipSource{scope: scope, stream: t.Stream, broadcast: t.Broadcast, end: atDate(now()), growing: t.State != apitypes.TimelineEnded}
 	chosen := s.reachable(copies)
+	// The date of the last frame would not do: an ingest may send that frame only when it has given up on its encoder.
+	if t.State == apitypes.TimelineWaiting {
+		source.end = position.Position{Set: true, Offset: chosen.End()}
+	}
 	source.archives, source.timeline, source.run = []string{chosen[0].Archive}, chosen[0].Name, chosen.LastRun()
 	body := cmp.Or(in.Body, new(clipBody))
 	if body.From == "" && slices.ContainsFunc(chosen, func(p shows.Part) bool { return p.Shared }) {

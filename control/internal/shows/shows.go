@@ -44,6 +44,16 @@ func (c Copy) duration() (ms int64) {
 	return ms
 }
 
+// End returns the position at which its media ends. Deleted runs keep their room, and a run that came back has media after
+// that of the next part.
+func (c Copy) End() time.Duration {
+	var ms int64
+	for _, p := range c {
+		ms = max(ms, p.PositionMs) + p.DurationMs
+	}
+	return time.Duration(ms) * time.Millisecond
+}
+
 // LastRun returns the run of its last part that has media, which retention removes last; without one, that of its last part.
 func (c Copy) LastRun() string {
 	for _, p := range slices.Backward(c) {
