@@ -16,6 +16,7 @@ import (
 	"github.com/moqmesh/moqmesh/internal/throttle"
 	"github.com/moqmesh/moqmesh/internal/thumbnail"
 	"github.com/moqmesh/moqmesh/moq"
+	"github.com/moqmesh/moqmesh/transcode/internal/sources"
 )
 
 // Config says what a [Publisher] does.
@@ -92,29 +93,7 @@ func (p *Publisher) Review() {
 // Run works until ctx ends.
 func (p *Publisher) Run(ctx context.Context) {
 	defer p.serving.Wait()
-	watcher := p.cfg.Origin.Watch("", moq.Reader{}) // without hidden names, so without replays and side paths
-	defer watcher.Close()
-	live := make(map[string]*moq.Broadcast)
-	for {
-		for ev, ok := watcher.Next(); ok; ev, ok = watcher.Next() {
-			if live[ev.Path] = ev.Broadcast; ev.Broadcast == nil {
-				delete(live, ev.Path)
-			}
-			p.review(ctx, ev.Path, ev.Broadcast)
-		}
-		select {
-		case <-watcher.Changed():
-		case <-p.reviewc:
-			for path, source := range live {
-				p.review(ctx, path, source)
-			}
-		case <-ctx.Done():
-			for path := range live {
-				p.review(ctx, path, nil)
-			}
-			return
-		}
-	}
+	sources.Follower{Review: p.review, ReviewAll: p.reviewc}.Run(ctx, p.cfg.Origin)
 }
 
 // review makes or withdraws the offer for a broadcast; source is nil if that has ended. Each publisher gets an offer of its

@@ -21,6 +21,7 @@ import (
 	"github.com/moqmesh/moqmesh/moq"
 	"github.com/moqmesh/moqmesh/transcode/internal/ffmpeg"
 	"github.com/moqmesh/moqmesh/transcode/internal/ladder"
+	"github.com/moqmesh/moqmesh/transcode/internal/sources"
 )
 
 // Config says what a worker does.
@@ -102,31 +103,12 @@ func (w *Worker) Review() {
 func (w *Worker) Run(ctx context.Context) {
 	defer w.evictionTimer.Stop()
 	defer w.jobs.Wait()
-	watcher := w.cfg.Origin.Watch("", moq.Reader{}) // without hidden names, so without replays and renditions
-	defer watcher.Close()
-	live := make(map[string]*moq.Broadcast)
-	for {
-		for ev, ok := watcher.Next(); ok; ev, ok = watcher.Next() {
-			if live[ev.Path] = ev.Broadcast; ev.Broadcast == nil {
-				delete(live, ev.Path)
-			}
-			if _, selected := w.cfg.Select(ev.Path); selected && ev.Change == moq.Started {
-				w.cfg.Log.Info("standing by", "broadcast", ev.Path)
-			}
-			w.review(ctx, ev.Path, ev.Broadcast)
-		}
-		select {
-		case <-watcher.Changed():
-		case <-w.reviewc:
-			for path, source := range live {
-				w.review(ctx, path, source)
-			}
-		case <-ctx.Done():
-			for path := range live {
-				w.review(ctx, path, nil)
-			}
-			return
-		}
+	sources.Follower{Review: w.review, Started: w.logStart, ReviewAll: w.reviewc}.Run(ctx, w.cfg.Origin)
+}
+
+func (w *Worker) logStart(path string) {
+	if _, selected := w.cfg.Select(path); selected {
+		w.cfg.Log.Info("standing by", "broadcast", path)
 	}
 }
 
