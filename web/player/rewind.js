@@ -15,6 +15,9 @@ const NOTICE = 6000;
 /** Milliseconds after a pause in which a recording that proves too much for the line is left for the live broadcast. */
 const PROBATION = 10_000;
 
+/** Milliseconds for which a recording on probation may stand still in all. The rule needs longer to call a line too slow. */
+const PATIENCE = 2000;
+
 /** Runs that are remembered of a broadcast. */
 const MOST = 2000;
 
@@ -43,6 +46,8 @@ export class Rewind {
   #paused = false;
   #held = /** @type {number | null} */ (null); // where the live broadcast was paused; the recording may lag, or have a gap there
   #fallback = -Infinity; // until when the recording is on probation; Infinity: the pause has not ended yet
+  #stalled = 0; // for how long the recording has stood still on probation
+  #judged = 0; // up to when that is counted
   #resumed = -Infinity; // when a pause last ended at the live edge although there is a recording
   #live;
   #engine;
@@ -111,7 +116,8 @@ export class Rewind {
   set paused(paused) {
     const position = this.#position, onAir = this.#live.announced !== null || this.#live.position !== null, now = this.#options.clock.now();
     const skips = !paused && !this.playback && this.#held !== null; // the pause has not entered the recording
-    if (!paused && this.#fallback === Infinity) this.#fallback = now + PROBATION;
+    if (paused && now < this.#fallback) this.#fallback = Infinity;
+    if (!paused && this.#fallback === Infinity) [this.#fallback, this.#stalled, this.#judged] = [now + PROBATION, 0, now];
     this.#paused = paused;
     this.#held = null;
     if (this.playback) this.playback.paused = paused;
@@ -191,8 +197,10 @@ export class Rewind {
     if (this.#fresh && span && (this.#pinned || this.#replay?.ended)) {
       this.#play(Math.min(Math.max(Number(this.#origin) + this.#start * 1000, span[0]), span[1]));
     }
+    this.#countStall(now);
     this.playback?.tick();
-    if (!this.#paused && now < this.#fallback && this.#options.quality.slow && live.announced !== null) {
+    const tooMuch = this.#options.quality.slow || this.#stalled >= PATIENCE;
+    if (!this.#paused && now < this.#fallback && tooMuch && live.announced !== null) {
       this.seekToLive();
       this.#resumed = now;
     }
@@ -208,6 +216,13 @@ export class Rewind {
     this.playback?.close();
     this.#playing = null;
     this.#recordings.close();
+  }
+
+  /** Counts how long a recording on probation stands still. A relay that is lost says nothing of the line. @param {number} now */
+  #countStall(now) {
+    const waits = !this.#paused && this.state === "waiting" && this.#recordings.connection?.link.signal.aborted === false;
+    if (waits && now < this.#fallback) this.#stalled += now - this.#judged;
+    this.#judged = now;
   }
 
   /** The replay with which the timeline ends. */

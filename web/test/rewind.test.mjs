@@ -525,6 +525,31 @@ test("a pause on a line of unknown capacity tries the recording, and leaves it i
   }
 });
 
+for (const needsVideo of [false, true]) {
+  test(`a pause on a narrow line of unknown capacity costs at most 2 s of audio, ${needsVideo ? "if" : "unless"} the engine needs video`, async () => {
+    for (const capacity of [100_000, 300_000, 550_000, 800_000, 1_100_000]) {
+      for (const pauses of [[200], [1000], [5000], [30_000], [1000, 15_000]]) {
+        const { rewind, engine, line, pass } = await behindNarrowLine(false);
+        line.capacity = capacity;
+        engine.needsVideo = needsVideo;
+        for (const pause of pauses) {
+          rewind.paused = true;
+          await pass(pause);
+          rewind.paused = false;
+        }
+        let silent = 0;
+        for (let t = 0; t < 40_000 && rewind.playback; t += RTT) {
+          if (!rewind.playback.running) silent += RTT;
+          await pass(RTT);
+        }
+        const where = `${capacity} bit/s, paused for ${pauses} ms`;
+        assert.ok(silent <= 2000, `${where}: silent for ${silent} ms`);
+        assert.ok(rewind.resumedLive || rewind.state === "running", where);
+      }
+    }
+  });
+}
+
 test("a seek on a line that is known to be too slow plays the audio alone, until the line widens", async () => {
   const player = await behindNarrowLine(true), { rewind, engine, quality, line, pass } = player;
   rewind.seek(20);
