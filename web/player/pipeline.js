@@ -120,7 +120,7 @@ export class Pipeline {
   get offer() {
     if (this.hls || this.closed) return { video: NO_CHOICES, audio: NO_CHOICES, selected: -1 };
     const { film, qualities, audioTracks } = this.screen;
-    return { video: qualities, audio: audioTracks, selected: Math.min(film.quality.fixed, qualities.list.length - 1) };
+    return { video: qualities, audio: audioTracks, selected: film.quality.indexIn(qualities.list) };
   }
 
   /** Whether nobody can see the player. Video then stops, if the engine can play without it. */
@@ -209,7 +209,7 @@ export class Pipeline {
   chooseQuality(index) {
     const { film, qualities } = this.screen;
     film.audioOnly = index === qualities.list.length;
-    film.quality.fixed = film.audioOnly ? -1 : index;
+    film.quality.chosen = qualities.list[index] ?? null;
   }
 
   /** @param {Pass} pass @returns {Seat} */
