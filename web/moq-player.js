@@ -403,7 +403,8 @@ export class MoqPlayer extends PlayerAttributes {
     pipeline.hidden = !this.#visible;
     const state = pipeline.update(now, { chosen: this.#chosen, played: this.#media.played });
     const { seekable, complete, behindLive, seeking, ahead, currentTime: position } = pipeline.deck;
-    const events = this.#media.update(now, { state, size: pipeline.output.size, seekable, position, ahead, behindLive, complete, seeking });
+    const { size } = pipeline.output, slotted = this.slot === "media";
+    const events = this.#media.update(now, { state, size, seekable, position, ahead, behindLive, complete, seeking, slotted });
     if (this.#media.played && !this.#stale) this.#paused ??= false; // autoplay has had its effect
     this.#text = pipeline.describe(this.#words);
     this.#awake.wanted = isPlaying(state) && pipeline.hasVideo && !document.hidden && this.#visible;

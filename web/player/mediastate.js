@@ -18,7 +18,8 @@ const MEDIA_ERR_NETWORK = 2, MEDIA_ERR_SRC_NOT_SUPPORTED = 4;
  * @property {number} ahead seconds of media that have arrived beyond the position
  * @property {boolean} behindLive a recording plays while the broadcast is live
  * @property {boolean} complete the recording has an end
- * @property {boolean} seeking the media at the position is still on its way */
+ * @property {boolean} seeking the media at the position is still on its way
+ * @property {boolean} [slotted] the player is inside media-chrome */
 
 export class MediaState {
   state = /** @type {State} */ ("unset");
@@ -35,6 +36,8 @@ export class MediaState {
   #loaded = ""; // the ranges that the last event progress told of
   #began = /** @type {number | null} */ (null); // when media first came
   #size = "0,0";
+  #slotted = false;
+  #waiting = false; // media-chrome's spinner is on
 
   /** Whether media has come. */
   get played() {
@@ -45,8 +48,10 @@ export class MediaState {
     return Number.isFinite(this.duration) ? "on-demand" : "live";
   }
 
-  /** As a media element's: 0 = nothing, 2 = a still picture, 4 = playing. */
+  /** As a media element's: 0 = nothing, 2 = a still picture, 4 = playing. Inside media-chrome, which takes less than 3 for
+   * loading, the end is 4 too. */
   get readyState() {
+    if (this.#slotted && this.played && this.state === "ended") return 4;
     return isPlaying(this.state) ? 4 : this.played ? 2 : 0;
   }
 
@@ -62,7 +67,7 @@ export class MediaState {
     this.duration = this.targetLiveWindow = this.liveEdgeStart = NaN;
     this.buffered = null;
     this.#loaded = "";
-    this.seeking = false;
+    this.seeking = this.#waiting = false;
   }
 
   /** Returns the types of the events that are due, in order. @param {number} now in milliseconds @param {Snapshot} snapshot */
@@ -83,7 +88,9 @@ export class MediaState {
     events.push(...this.#updateRanges(snapshot));
     this.#size = String(size);
     this.seeking &&= seeking;
+    this.#slotted = snapshot.slotted ?? false;
     if (state !== this.state) events.push("state", ...this.#entering(state));
+    this.#waiting = !playing && state !== "ended" && (this.#waiting || events.includes("waiting"));
     this.state = state;
     if (playing) events.push("timeupdate");
     return events;
@@ -106,7 +113,8 @@ export class MediaState {
   /** The events of a change to another state. @param {State} state */
   #entering(state) {
     if (isPlaying(state)) return ["playing"];
-    if (state === "ended") return ["ended"];
+    // media-chrome reads readyState again only on waiting, playing and emptied.
+    if (state === "ended") return this.#slotted && this.#waiting ? ["waiting", "ended"] : ["ended"];
     if (isError(state)) return ["error"];
     const events = this.played && isBusy(state) && !isBusy(this.state) ? ["waiting"] : [];
     if (isPlaying(this.state) && state !== "paused" && !this.seeking) events.push("stalled");

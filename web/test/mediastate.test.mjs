@@ -50,3 +50,14 @@ test("an error has the code that a video element would give", () => {
   media.update(2, { ...live, state: "expired" });
   assert.equal(media.errorCode, 2);
 });
+
+test("media-chrome's spinner stops when a stall turns out to be the end", () => {
+  const media = new MediaState(), spins = [];
+  let loading = false; // as media-chrome's state mediator derives it
+  for (const state of ["live", "buffering", "ended", "buffering", "live", "ended"]) {
+    const events = media.update(0, { ...live, state, slotted: true });
+    if (events.some((type) => ["waiting", "playing", "emptied"].includes(type))) loading = media.readyState < 3;
+    spins.push(loading);
+  }
+  assert.deepEqual(spins, [false, true, false, true, false, false]);
+});
