@@ -1,6 +1,6 @@
 export class Selection {
-    /** The index of the rendition that the viewer has chosen; -1 = automatic. */
-    fixed: number;
+    /** The rendition that the viewer has chosen, which need not be on offer; null = automatic. */
+    chosen: import("./ladder.js").Step | null;
     /** Whether the viewer has chosen audio alone. */
     audioOnly: boolean;
     /** Whether nobody can see the video. */
@@ -21,6 +21,8 @@ export class Selection {
     /** Call it at least ten times a second. The ladder may be empty.
      * @param {number} now in milliseconds @param {Omit<import("./rule.js").Facts, "size" | "audible" | "fixed">} facts */
     decide(now: number, facts: Omit<import("./rule.js").Facts, "size" | "audible" | "fixed">): import("./rule.js").Decision;
+    /** The index of the chosen rendition, or of the one that stands in for it; -1 = automatic. @param {import("./ladder.js").Step[]} ladder */
+    indexIn(ladder: import("./ladder.js").Step[]): number;
     /** Whether the line is known to carry none of some renditions. @param {import("./ladder.js").Step[]} ladder */
     excludes(ladder: import("./ladder.js").Step[]): boolean;
     #private;

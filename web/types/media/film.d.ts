@@ -37,6 +37,8 @@ export class Film extends EventTarget {
         list: import("./catalog.js").Rendition[];
         now: number;
     };
+    /** Whether the browser decodes the video or the audio only as a transcoder makes it, which no recording has. */
+    get substituted(): boolean;
     /** Chooses an audio track, also one that is not there yet. @param {string} name */
     set audioTrack(name: string);
     /** The name of the audio track that the viewer has chosen; "" = none. */

@@ -10,6 +10,8 @@ export class Renditions {
     rejected: Set<string>;
     /** Those of a kind, video the best first. If all have failed, they are all there is. @param {number} now @param {"video" | "audio"} kind */
     list(now: number, kind: "video" | "audio"): import("./catalog.js").Rendition[];
+    /** Whether the video or the audio can be decoded only as a transcoder makes it. */
+    get substituted(): boolean;
     /** A rendition cannot be received, so neither can the others of its broadcast. @param {number} now @param {Rendition} rendition */
     failed(now: number, { kind, name, broadcast, track }: Rendition): void;
     /** Another session may have other rights and routes. */

@@ -7,7 +7,8 @@
  * @property {number} ahead seconds of media that have arrived beyond the position
  * @property {boolean} behindLive a recording plays while the broadcast is live
  * @property {boolean} complete the recording has an end
- * @property {boolean} seeking the media at the position is still on its way */
+ * @property {boolean} seeking the media at the position is still on its way
+ * @property {boolean} [slotted] the player is inside media-chrome */
 export class MediaState {
     state: State;
     /** Seconds since media first came. */
@@ -23,7 +24,8 @@ export class MediaState {
     /** Whether media has come. */
     get played(): boolean;
     get streamType(): "live" | "on-demand";
-    /** As a media element's: 0 = nothing, 2 = a still picture, 4 = playing. */
+    /** As a media element's: 0 = nothing, 2 = a still picture, 4 = playing. Inside media-chrome, which takes less than 3 for
+     * loading, the end is 4 too. */
     get readyState(): 0 | 2 | 4;
     /** The code of a MediaError that comes closest to the state. */
     get errorCode(): 2 | 4;
@@ -61,4 +63,8 @@ export type Snapshot = {
      * the media at the position is still on its way
      */
     seeking: boolean;
+    /**
+     * the player is inside media-chrome
+     */
+    slotted?: boolean;
 };

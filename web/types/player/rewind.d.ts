@@ -1,5 +1,6 @@
 /** What it needs of the live broadcast.
- * @typedef {Pick<import("../media/film.js").Film, "announced" | "ended" | "run" | "edge" | "position" | "qualities" | "suspended" | "paused">} Live */
+ * @typedef {Pick<import("../media/film.js").Film, "announced" | "ended" | "run" | "edge" | "position" | "qualities" | "substituted" |
+ *   "suspended" | "paused">} Live */
 /** @typedef {import("../media/playback.js").Options & { run: string }} Options run: the one to play; "" = the newest */
 export class Rewind {
     /** @param {Live} live @param {import("../media/film.js").Engine} engine @param {Options} options */
@@ -16,7 +17,8 @@ export class Rewind {
     get currentTime(): number;
     /** Seconds of media that have arrived beyond the position, live or in a recording. */
     get ahead(): number;
-    /** Whether a pause has just ended at the live edge, because the line carries no rendition of the recording. */
+    /** Whether a pause has just ended at the live edge, because the recording has no rendition that the line carries and the
+     * browser decodes. */
     get resumedLive(): boolean;
     /** Whether the recording has an end. */
     get complete(): boolean;
@@ -46,7 +48,7 @@ export class Rewind {
 /**
  * What it needs of the live broadcast.
  */
-export type Live = Pick<import("../media/film.js").Film, "announced" | "ended" | "run" | "edge" | "position" | "qualities" | "suspended" | "paused">;
+export type Live = Pick<import("../media/film.js").Film, "announced" | "ended" | "run" | "edge" | "position" | "qualities" | "substituted" | "suspended" | "paused">;
 /**
  * run: the one to play; "" = the newest
  */

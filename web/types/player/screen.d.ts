@@ -48,7 +48,8 @@ export class Screen {
     get audible(): boolean;
     /** @param {number} volume 0 to 1 */
     set volume(volume: number);
-    /** Whether the video element could play the video, which takes CMAF. */
+    /** Whether the video element could play the video, which takes CMAF. It would get no frame during a live pause, or with
+     * audio alone. */
     get fitsVideoElement(): boolean;
     /** Whether it plays on the canvas and through Web Audio. */
     get usesWebCodecs(): boolean;
