@@ -177,14 +177,11 @@ func (f *Fetch) sendGroup(ctx context.Context, group uint64) error {
 		return err
 	})
 	if err != nil {
-		return f.bypassCache(ctx, r, err)
+		return f.bypassCache(ctx, r, position{next: r.From.ID}, err)
 	}
 	defer g.Close()
-	next, between, err := f.copy(ctx, r, g)
-	if between {
-		r.From.ID = next
-		err = f.bypassCache(ctx, r, err)
-	}
+	at, err := f.copy(ctx, r, g)
+	err = f.bypassCache(ctx, r, at, err)
 	if errors.Is(err, moq.ErrNotFound) || errors.Is(err, ErrInvalid) || errors.Is(err, ErrUnsupported) {
 		return ErrUnknown // the group has begun, so it exists
 	}
@@ -193,46 +190,63 @@ func (f *Fetch) sendGroup(ctx context.Context, group uint64) error {
 
 // bypassCache requests the rest of a group from the source if err says that the cache cannot keep it: the group is too
 // large, or has expired before a slow viewer has read it. Otherwise it returns err, which can be nil.
-func (f *Fetch) bypassCache(ctx context.Context, rest Request, err error) error {
+func (f *Fetch) bypassCache(ctx context.Context, r Request, at position, err error) error {
 	if !errors.Is(err, moq.ErrExpired) && !errors.Is(err, moq.ErrGroupTooLarge) {
 		return err
 	}
-	source, _ := f.track.Source()
-	if passed := f.pass(ctx, source, rest); !errors.Is(passed, ErrUnsupported) {
+	if passed := f.passRest(ctx, r, at); !errors.Is(passed, ErrUnsupported) {
 		return passed
 	}
 	return err
 }
 
-// copy sends the objects of a group as they arrive. next is the id after the last one; between: that one is whole.
-func (f *Fetch) copy(ctx context.Context, r Request, g groupReader) (next uint64, between bool, err error) {
-	if err := f.accept(Answer{}); err != nil {
-		return 0, false, err
+// passRest sends what follows a position in a group from the source, even if that is in the middle of an object.
+func (f *Fetch) passRest(ctx context.Context, r Request, at position) error {
+	source, _ := f.track.Source()
+	if at.left == 0 {
+		r.From.ID = at.next
+		return f.pass(ctx, source, r)
 	}
-	var left uint64
-	for next = r.From.ID; next <= r.To.ID || left > 0; {
+	r.From.ID = at.next - 1
+	rest := &resumed{Sink: f.Sink, at: at}
+	f.Sink = rest
+	defer func() { f.Sink = rest.Sink }()
+	err := f.pass(ctx, source, r)
+	if err == nil && !rest.found {
+		return ErrUnknown
+	}
+	return err
+}
+
+// copy sends the objects of a group as they arrive, and returns how far it has come.
+func (f *Fetch) copy(ctx context.Context, r Request, g groupReader) (position, error) {
+	at := position{next: r.From.ID}
+	if err := f.accept(Answer{}); err != nil {
+		return at, err
+	}
+	for at.next <= r.To.ID || at.left > 0 {
 		part, state, ok, err := g.Next()
 		switch {
 		case err != nil:
 		case part.Start && f.replaced() != nil:
 			err = f.replaced()
 		case !ok && state == moq.Done, part.Start && part.ID() > r.To.ID:
-			return next, true, nil
+			return at, nil
 		case !ok:
 			err = f.wait(ctx, g)
 		case part.Start:
-			next, left = part.ID()+1, part.Size
+			at = position{next: part.ID() + 1, size: part.Size, left: part.Size}
 			err = f.Sink.Begin(r.From.Group, f.headerOf(part))
 		}
 		if err == nil && len(part.Payload) > 0 {
-			left -= uint64(len(part.Payload))
+			at.left -= uint64(len(part.Payload))
 			err = f.Sink.Write(part.Payload)
 		}
 		if err != nil {
-			return next, left == 0, err
+			return at, err
 		}
 	}
-	return next, true, nil
+	return at, nil
 }
 
 // wait waits for more of a group. It may still be growing, so only FILL_TIMEOUT limits the time.
@@ -264,7 +278,7 @@ func (f *Fetch) ServeFrames(ctx context.Context, t *moq.Track, next func() (*moq
 		if g, err = next(); g == nil {
 			break
 		}
-		_, _, err = f.copy(ctx, f.Within(g.Sequence(), g.Sequence()), frames{g})
+		_, err = f.copy(ctx, f.Within(g.Sequence(), g.Sequence()), frames{g})
 		g.Close()
 	}
 	if err == nil && !f.accepted {
