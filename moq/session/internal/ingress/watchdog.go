@@ -17,12 +17,14 @@ type Watchdog struct {
 	lost  func(path string)
 	heard atomic.Bool // the peer has answered since the last check
 
+	telling sync.Mutex // keeps an earlier answer from reaching the origin after a refusal; locked before mu
+
 	mu      sync.Mutex    // guards what follows
 	waiting int           // requests without an answer
 	since   time.Time     // when the first of them was sent
 	waited  time.Duration // by earlier requests, which were given up
 	end     *time.Timer   // runs while requests are waiting
-	known   bool          // the origin knows that the peer answers
+	known   bool          // the origin need not be told that the peer answers
 }
 
 // NewWatchdog is for a broadcast that n announced at an absolute path. It fires after half of the
@@ -55,6 +57,8 @@ func (w *Watchdog) Request() (over func()) {
 }
 
 func (w *Watchdog) over() {
+	w.telling.Lock()
+	defer w.telling.Unlock()
 	w.mu.Lock()
 	w.waiting--
 	if w.waiting == 0 {
@@ -73,10 +77,17 @@ func (w *Watchdog) over() {
 }
 
 // Refused tells the origin that there is no room for the broadcast on this route, which is then avoided like a silent one.
+// Answers to other requests do not undo that: a peer without room for a subscription still sends the track's info.
 func (w *Watchdog) Refused() {
-	if w != nil {
-		w.n.Unanswered(time.Now(), w.path)
+	if w == nil {
+		return
 	}
+	w.telling.Lock()
+	defer w.telling.Unlock()
+	w.mu.Lock()
+	w.known = true
+	w.mu.Unlock()
+	w.n.Unanswered(time.Now(), w.path)
 }
 
 // lose is called when requests have waited too long.
