@@ -58,7 +58,8 @@ func watchAndCount(t *testing.T, fastPath bool) map[string]uint64 {
 	t.Helper()
 	b, internal := testbrowser.Shared(t), &testrelay.Relay{Addr: testproc.FreeAddr(t)}
 	r := testrelay.Start(t, testrelay.Config{More: fmt.Sprintf("[internal]\nlisten = %q\n[quic]\nfast_path = %v\n", internal.Addr, fastPath)})
-	p := b.Open(t, "film", map[string]string{"src": r.URL("https") + publishClip(t, r), "certificate": r.Fingerprint})
+	// On a busy machine a WebSocket could win against WebTransport, and leave nothing to count.
+	p := b.Open(t, "film", map[string]string{"src": r.URL("https") + publishClip(t, r), "certificate": r.Fingerprint, "without": "WebSocket"})
 	p.Wait(t, "window.film && window.film().frames > 100", nil)
 
 	metrics, err := internal.Get("/metrics")

@@ -34,7 +34,8 @@ func TestFirefoxESR(t *testing.T) {
 }
 
 // publishAndPlayThroughFailover has one page publish to two relays and another play from either, and kills the relay that
-// the player uses. Video and audio have to go on from the other, over WebTransport.
+// the player uses. Video and audio have to go on from the other, over WebTransport. The pages have no WebSocket, which
+// would win whenever a busy machine delays a handshake.
 func publishAndPlayThroughFailover(t *testing.T, b *testbrowser.Browser) {
 	relays := []*testrelay.Relay{testrelay.Start(t, testrelay.Config{}), testrelay.Start(t, testrelay.Config{})}
 	name := testproc.Unique("page") + ".hang"
@@ -43,11 +44,12 @@ func publishAndPlayThroughFailover(t *testing.T, b *testbrowser.Browser) {
 
 	attributes := url.Values{"src": {src}, "also": {also}, "certificate": {certificates}, "height": {"180"}}
 	publisher := b.OpenURL(t, "publisher", testmedia.PublisherPage(t)+"/?"+attributes.Encode())
+	publisher.Evaluate(t, "delete window.WebSocket", nil)
 	publisher.Click(t, "moq-publisher #camera")
 	for _, r := range relays {
 		r.AwaitAnnounced(t, name)
 	}
-	p := b.Open(t, "film", map[string]string{"src": src, "also": also, "certificate": certificates})
+	p := b.Open(t, "film", map[string]string{"src": src, "also": also, "certificate": certificates, "without": "WebSocket"})
 	awaitVideoAndAudio(t, p)
 
 	var used string

@@ -26,6 +26,8 @@ func TestPublisher(t *testing.T) {
 			attributes := url.Values{"src": {r.URL("https") + name}, "certificate": {r.Fingerprint}, "source": {"camera"}, "height": {"360"}}
 			if transport == "WebSocket" {
 				attributes.Set("src", r.URL("http")+name) // browsers have no WebTransport there
+			} else {
+				attributes.Set("websocket", site) // which refuses it: on a busy machine it would win against WebTransport
 			}
 			p := b.OpenURL(t, "publisher", site+"/?"+attributes.Encode())
 			p.Become(t, publisher+`.stats.transport === "`+transport+`"`)
