@@ -53,20 +53,60 @@ func TestHLSTranscoded(t *testing.T) {
 	awaitHLS(t, b.Open(t, "shakahls", map[string]string{"url": url}), "s.frames > 100 && s.audioBytes > 20000")
 }
 
-// TestHLSWithoutAWorker: hls.js plays the worker's AAC, and turns to the source's Opus when no worker is left.
+// TestHLSWithoutAWorker: with the same index.m3u8, Chromium's own player keeps to the worker's AAC, since it would fail at
+// a change of codec. hls.js and Shaka Player play that too, and turn to the source's Opus when no worker is left.
 func TestHLSWithoutAWorker(t *testing.T) {
-	b, r := testbrowser.Shared(t), hlsRelay(t)
-	worker := testmedia.StartTranscoder(t, r)
-	url := startService(t, "moqmesh-hls", r, "--auth-public", "**").url + "/cam.hang/index.m3u8"
-	testmedia.Publish(t, r, "cam.hang", withOpus(t))
-	awaitPlaylist(t, url)
-	p := b.Open(t, "hlsjs", map[string]string{"url": url + "?audio=fallback"})
-	awaitHLS(t, p, `s.audioBytes > 20000 && hls.levels.every((l) => l.audioCodec === "mp4a.40.2")`)
-	p.Evaluate(t, `hls.loadLevel = hls.levels.length - 1`, nil)
-	worker.Kill()
-	switched := awaitHLS(t, p, `hls.levels.every((l) => l.audioCodec === "opus")`)
-	// The silence that it has buffered takes a few bytes a frame.
-	t.Logf("%+v", awaitHLS(t, p, fmt.Sprintf("s.frames > %d && s.audioBytes > %d", switched.Frames+100, switched.AudioBytes+40_000)))
+	for name, ladder := range map[string]string{"one video": "720p:2500k", "two videos": "144p:150k"} {
+		t.Run(name, func(t *testing.T) {
+			b, r := testbrowser.Shared(t), hlsRelay(t)
+			worker := testmedia.StartTranscoder(t, r, "--ladder", ladder)
+			url := startService(t, "moqmesh-hls", r, "--auth-public", "**").url + "/cam.hang/index.m3u8"
+			testmedia.Publish(t, r, "cam.hang", withOpus(t))
+			awaitPlaylist(t, url)
+			p := b.Open(t, "hlsjs", map[string]string{"url": url})
+			awaitHLS(t, p, `s.audioBytes > 20000 && hls.levels.every((l) => l.audioCodec === "mp4a.40.2")`)
+			p.Evaluate(t, `hls.loadLevel = hls.levels.length - 1`, nil)
+			playResized(t, p)
+			shaka := b.Open(t, "shakahls", map[string]string{"url": url})
+			const shakaCodec = "player.getVariantTracks().find((v) => v.active)?.audioCodec"
+			awaitHLS(t, shaka, "s.audioBytes > 20000 && "+shakaCodec+` === "mp4a.40.2"`)
+
+			worker.Kill()
+			expectAudio(t, p, `hls.levels.every((l) => l.audioCodec === "opus")`, 200)
+			// Shaka Player changes for good when the playlist fails, and tries that again 30 s later. Before, it can report
+			// the 404 of a preload hint as critical, and goes on.
+			expectAudio(t, shaka, shakaCodec+` === "opus" && state().errors.some((e) => e.includes("aac/media.m3u8"))`, 900)
+			awaitHLS(t, p, "true")
+		})
+	}
+}
+
+// playResized has Chromium's own player choose among the variants that hls.js plays in a page: in a window that none
+// fits, in one that all fit, and in the first again.
+func playResized(t *testing.T, p testbrowser.Page) {
+	t.Helper()
+	p.Evaluate(t, `window.own = Object.assign(document.createElement("video"), { muted: true, autoplay: true, src: hls.url }); document.body.append(own)`, nil)
+	for _, height := range []int{36, 540, 36} {
+		p.Evaluate(t, fmt.Sprintf(`own.height = %d; own.width = 2 * own.height; window.heard = own.webkitAudioDecodedByteCount`, height), nil)
+		p.Wait(t, "own.error || own.webkitAudioDecodedByteCount > heard + 60000", nil)
+		var failure string
+		if p.Evaluate(t, `own.error ? own.error.code + " " + own.error.message : ""`, &failure); failure != "" {
+			t.Fatalf("Chromium's player, %d pixels high: error %s", height, failure)
+		}
+	}
+	p.Evaluate(t, `own.removeAttribute("src"); own.load()`, nil)
+}
+
+// expectAudio waits until a player has changed its audio, and then demands that it plays so many more frames with sound.
+// The silence that it has buffered takes a few bytes a frame.
+func expectAudio(t *testing.T, p testbrowser.Page, changed string, frames int) {
+	t.Helper()
+	var before, after hlsState
+	p.Wait(t, changed, nil)
+	p.Evaluate(t, "state()", &before)
+	p.Wait(t, fmt.Sprintf("%s && state().frames > %d && state().audioBytes > %d", changed, before.Frames+frames, before.AudioBytes+200*frames), nil)
+	p.Evaluate(t, "state()", &after)
+	t.Logf("%d frames with %d bytes of audio", after.Frames-before.Frames, after.AudioBytes-before.AudioBytes)
 }
 
 // withOpus returns the command of an endless source with captions, B-frames and Opus.

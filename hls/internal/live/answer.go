@@ -84,7 +84,7 @@ func (st *Stream) Verify(ctx context.Context, q message.Request) (id string, err
 	return id, err
 }
 
-// fallbackParameter in the query of index.m3u8 asks for [playlist.Index.Fallback].
+// fallbackParameter in the query of index.m3u8 asks for [playlist.Index.AlwaysFallback].
 const fallbackParameter = "audio=fallback"
 
 // answerVariants returns the multivariant playlist.
@@ -114,7 +114,7 @@ func (st *Stream) answerVariants(ctx context.Context, query string, may Access) 
 		return message.Response{}, message.ErrLate
 	}
 	index := playlist.Index{Folder: st.id + "/", File: message.PlaylistName(false, 0), Start: start}
-	index.Fallback = slices.Contains(strings.Split(query, "&"), fallbackParameter)
+	index.AlwaysFallback = slices.Contains(strings.Split(query, "&"), fallbackParameter)
 	index.Variants = st.transcodedVariantsLocked()
 	text := message.NewDocument(func() []byte {
 		for i, entry := range entries {

@@ -10,7 +10,6 @@ import (
 	"github.com/moqmesh/moqmesh/internal/media/cea608"
 	"github.com/moqmesh/moqmesh/internal/media/cmaf"
 	"github.com/moqmesh/moqmesh/internal/media/hlsindex"
-	"github.com/moqmesh/moqmesh/internal/transcoded"
 )
 
 // Variant is a rendition with its bitrates.
@@ -63,9 +62,9 @@ type Index struct {
 	Variants    []Variant
 	Independent bool          // all segments begin with a key frame
 	Start       time.Duration // before the end, where players are to start; 0 = where they like
-	// Fallback adds the variants once more with the source's audio, where a transcoder's replaces that. It is only for
-	// players that ask: Chromium's own switches between the two by bandwidth, and fails at the change of codec.
-	Fallback bool
+	// AlwaysFallback lists the fallback pathway even without video. That is only for players that ask, because GStreamer
+	// passes over a variant only if it has seen its URI. It would change to the source's audio, and fail at the new codec.
+	AlwaysFallback bool
 }
 
 // Bytes writes the playlist.
@@ -80,38 +79,20 @@ func (x Index) Bytes() []byte {
 	variants := arrange(x.Variants)
 	b, audio := x.appendAudio(b, variants, "audio")
 	b = appendCaptions(b, variants)
-	b = x.appendVariants(b, variants, audio)
-	if fallback := fallbackVariants(x.Variants); x.Fallback && fallback != nil {
-		var source audioGroup
-		b, source = x.appendAudio(b, fallback, fallbackPathway)
-		source.pathway = fallbackPathway
-		b = x.appendVariants(b, fallback, source)
+	streams := streamsOf(variants, audio)
+	if fallback, ok := withSourceAudio(variants, x.Variants); ok && (hasVideo(variants) || x.AlwaysFallback) {
+		b, audio = x.appendAudio(b, fallback, fallbackPathway)
+		streams = withFallback(streams, streamsOf(fallback, audio))
+	}
+	for _, s := range streams {
+		b = x.appendStream(b, s)
 	}
 	return b
-}
-
-// fallbackPathway names the variants and the audio group that players turn to when transcoded audio fails. hls.js 1.7
-// changes the audio codec after a playlist error only by changing pathways (ContentSteeringController.onError), which
-// needs no steering server. It stays on the default one until then.
-const fallbackPathway = "fallback"
-
-// fallbackVariants returns the variants with the source's audio; nil = no transcoder replaces any that players decode.
-func fallbackVariants(all []Variant) []Variant {
-	isTranscodedAudio := func(v Variant) bool { return !v.Video && v.Transcoded != "" }
-	replaced := func(v Variant) bool {
-		replaces := func(o Variant) bool { return isTranscodedAudio(o) && o.HLS.Name == v.HLS.Name }
-		return v.Transcoded == "" && !transcoded.Required(v.Codec) && slices.ContainsFunc(all, replaces)
-	}
-	if !slices.ContainsFunc(all, replaced) {
-		return nil
-	}
-	return arrange(slices.DeleteFunc(slices.Clone(all), isTranscodedAudio))
 }
 
 // audioGroup is what variants say about the audio renditions beside their video.
 type audioGroup struct {
 	id            string
-	pathway       string // "" = the default one
 	codecs        []string
 	peak, average int // the most that any rendition takes
 }
@@ -143,34 +124,50 @@ func (x Index) appendAudio(b []byte, variants []Variant, id string) ([]byte, aud
 	return b, group
 }
 
-func (x Index) appendVariants(b []byte, variants []Variant, audio audioGroup) []byte {
+// stream is an EXT-X-STREAM-INF tag.
+type stream struct {
+	Variant   // the video or, if there is none, the audio
+	audio     audioGroup
+	bandwidth int
+	score     int    // 0 = none
+	pathway   string // "" = the default one
+}
+
+func streamsOf(variants []Variant, audio audioGroup) (all []stream) {
 	for _, v := range variants {
-		if v.Video != hasVideo(variants) {
-			continue
+		if v.Video == hasVideo(variants) {
+			all = append(all, stream{Variant: v, audio: audio, bandwidth: v.Peak + audio.peak})
 		}
-		b = fmt.Appendf(b, "#EXT-X-STREAM-INF:BANDWIDTH=%d,AVERAGE-BANDWIDTH=%d,CODECS=%q",
-			v.Peak+audio.peak, v.Average+audio.average, strings.Join(append([]string{codec(v)}, audio.codecs...), ","))
-		if v.Width > 0 && v.Height > 0 {
-			b = fmt.Appendf(b, ",RESOLUTION=%dx%d", v.Width, v.Height)
-		}
-		if v.FrameRate > 0 {
-			b = fmt.Appendf(b, ",FRAME-RATE=%.3f", v.FrameRate)
-		}
-		if v.Video {
-			b = append(append(b, ",VIDEO-RANGE="...), videoRange(v)...)
-		}
-		if audio.codecs != nil {
-			b = fmt.Appendf(b, ",AUDIO=%q", audio.id)
-		}
-		if v.Captions != (cea608.Channels{}) { // otherwise not NONE, since captions may begin later
-			b = append(b, `,CLOSED-CAPTIONS="cc"`...)
-		}
-		if audio.pathway != "" {
-			b = fmt.Appendf(b, ",PATHWAY-ID=%q", audio.pathway)
-		}
-		b = fmt.Appendf(b, "\n%s\n", x.uri(v))
 	}
-	return b
+	return all
+}
+
+func (x Index) appendStream(b []byte, s stream) []byte {
+	v := s.Variant
+	b = fmt.Appendf(b, "#EXT-X-STREAM-INF:BANDWIDTH=%d,AVERAGE-BANDWIDTH=%d,CODECS=%q",
+		s.bandwidth, v.Average+s.audio.average, strings.Join(append([]string{codec(v)}, s.audio.codecs...), ","))
+	if v.Width > 0 && v.Height > 0 {
+		b = fmt.Appendf(b, ",RESOLUTION=%dx%d", v.Width, v.Height)
+	}
+	if v.FrameRate > 0 {
+		b = fmt.Appendf(b, ",FRAME-RATE=%.3f", v.FrameRate)
+	}
+	if v.Video {
+		b = append(append(b, ",VIDEO-RANGE="...), videoRange(v)...)
+	}
+	if s.audio.codecs != nil {
+		b = fmt.Appendf(b, ",AUDIO=%q", s.audio.id)
+	}
+	if v.Captions != (cea608.Channels{}) { // otherwise not NONE, since captions may begin later
+		b = append(b, `,CLOSED-CAPTIONS="cc"`...)
+	}
+	if s.pathway != "" {
+		b = fmt.Appendf(b, ",PATHWAY-ID=%q", s.pathway)
+	}
+	if s.score > 0 {
+		b = fmt.Appendf(b, ",SCORE=%d", s.score)
+	}
+	return fmt.Appendf(b, "\n%s\n", x.uri(v))
 }
 
 // appendCaptions declares the channels of all variants. Those that a player may select by itself must differ in their language

@@ -118,7 +118,7 @@ func TestTranscodedOnDemand(t *testing.T) {
 		for _, uri := range must(hlscheck.Renditions(text)) {
 			names = append(names, strings.Split(uri, "/")[1])
 		}
-		if fmt.Sprint(names) != "[aac video 180p 90p]" || strings.Contains(text, "opus") || k.wanted() != nil {
+		if fmt.Sprint(names) != "[aac video 180p 90p]" || k.wanted() != nil {
 			w.Errorf("%v are encoded for\n%s", k.wanted(), text)
 		}
 		url := w.videoURL(s, "cam")
@@ -153,7 +153,7 @@ func TestTranscodedOnDemand(t *testing.T) {
 	})
 }
 
-// Players read index.m3u8 only once. One that asks gets variants with the source's Opus, for when no worker is left.
+// Players read index.m3u8 only once. So it has variants with the source's Opus, for when no worker is left.
 func TestAudioWithoutAWorker(t *testing.T) {
 	simulate(t, func(w *world) {
 		e, s := w.marked('a'), w.server()
@@ -162,8 +162,7 @@ func TestAudioWithoutAWorker(t *testing.T) {
 		e.playAndClose(12 * time.Second)
 		time.Sleep(ms(5050))
 		const group = `#EXT-X-MEDIA:TYPE=AUDIO,GROUP-ID="fallback",`
-		primary, fallback, _ := strings.Cut(w.want(s, index+"?audio=fallback", http.StatusOK).Body.String(), group)
-		w.expect("the usual index.m3u8", w.want(s, index, http.StatusOK).Body.String(), primary)
+		_, fallback, _ := strings.Cut(w.want(s, index, http.StatusOK).Body.String(), group)
 		if strings.Count(fallback, `,opus"`) != 3 || strings.Count(fallback, `AUDIO="fallback",PATHWAY-ID="fallback"`) != 3 {
 			t.Fatalf("want each video once more, with Opus:\n%s", fallback)
 		}

@@ -6,6 +6,7 @@ import (
 	"errors"
 	"fmt"
 	"regexp"
+	"slices"
 	"strconv"
 	"strings"
 	"time"
@@ -168,22 +169,25 @@ func (p *Playlist) Reload() string {
 }
 
 // Renditions returns the URIs of the media playlists in a multivariant playlist, and checks the attributes that Apple requires.
+// It leaves out the fallback pathway, and names each playlist once.
 func Renditions(text string) (uris []string, err error) {
+	fallback := false // the last variant is in another pathway
 	for line := range strings.Lines(text) {
 		line = strings.TrimSpace(line)
 		tag, value, _ := strings.Cut(line, ":")
 		a := Attributes(value)
 		switch {
-		case tag == "#EXT-X-MEDIA" && a["TYPE"] != "CLOSED-CAPTIONS":
+		case tag == "#EXT-X-MEDIA" && a["TYPE"] != "CLOSED-CAPTIONS" && a["GROUP-ID"] != "fallback":
 			uris = append(uris, a["URI"])
 		case tag == "#EXT-X-STREAM-INF":
+			fallback = a["PATHWAY-ID"] != ""
 			peak, _ := strconv.Atoi(a["BANDWIDTH"])
 			average, _ := strconv.Atoi(a["AVERAGE-BANDWIDTH"])
 			video := !strings.HasPrefix(a["CODECS"], "mp4a") && !strings.HasPrefix(a["CODECS"], "opus")
 			if average <= 0 || peak < average || a["CODECS"] == "" || video && (a["RESOLUTION"] == "" || a["FRAME-RATE"] == "") {
 				err = fmt.Errorf("attributes are missing or wrong: %s", line)
 			}
-		case !strings.HasPrefix(line, "#"):
+		case !strings.HasPrefix(line, "#") && !fallback && !slices.Contains(uris, line):
 			uris = append(uris, line)
 		}
 	}
