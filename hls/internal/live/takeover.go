@@ -182,7 +182,7 @@ func (st *Stream) continueWith(archived, own []timeline.Span) error {
 func (st *Stream) reconcileLocked(archived []timeline.Span) (spans []timeline.Span, i int) {
 	current := st.spans[len(st.spans)-1]
 	i = slices.IndexFunc(archived, func(s timeline.Span) bool { return s.Source == current.Source && s.Number == current.Number })
-	if i < 0 || i == len(archived)-1 || !archived[i].HLS.SameStart(*current.HLS) {
+	if i < 0 || i == len(archived)-1 || !numberedAlike(st.spans, archived) {
 		return nil, 0
 	}
 	ends := maps.Clone(archived[i].HLS.Ends)
@@ -202,6 +202,19 @@ func (st *Stream) reconcileLocked(archived []timeline.Span) (spans []timeline.Sp
 	spans = slices.Clone(archived)
 	spans[i].HLS = spans[i].HLS.Close(ends)
 	return spans, i
+}
+
+// numberedAlike reports whether the spans that two timelines both have give their segments the same numbers and
+// timestamps. The last one does not tell: after takeovers that a server has numbered itself, it can agree by chance.
+func numberedAlike(own, archived []timeline.Span) bool {
+	for _, a := range own {
+		for _, b := range archived {
+			if a.Number == b.Number && (a.Source != b.Source || !a.HLS.SameStart(*b.HLS)) {
+				return false
+			}
+		}
+	}
+	return true
 }
 
 // archivedSpans returns the spans of a live playlist once an archive has numbered the one of a publisher, and want accepts that;
