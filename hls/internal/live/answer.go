@@ -144,12 +144,23 @@ func (x *rendition) answer(
 		x.awaitSpan(ctx, func(uint64) bool { return true })
 		return x.AnswerInit(q.File)
 	}
+	return x.answerMedia(ctx, q, find)
+}
+
+// answerMedia returns a segment or a part.
+func (x *rendition) answerMedia(ctx context.Context, q message.Request, find segmentFinder) (message.Response, error) {
+	if kept, ok := x.findWithdrawn(q); ok { // find would wait for the segment that takes its place
+		return message.MediaResponse(kept, q), nil
+	}
 	s, err := find(ctx, q)
+	if err == nil && checkFile(s, q) == nil {
+		return message.MediaResponse(s, q), nil
+	}
+	if kept, ok := x.findWithdrawn(q); ok { // it was withdrawn during the search
+		return message.MediaResponse(kept, q), nil
+	}
 	if err != nil {
 		return message.Response{}, err
-	}
-	if checkFile(s, q) == nil {
-		return message.MediaResponse(s, q), nil
 	}
 	if name, ok := x.otherCut(ctx, s, q); ok {
 		return message.Response{Location: name}, nil

@@ -26,6 +26,9 @@ type rendition struct {
 	listedAt   time.Time // when the newest part of the open segment was listed
 	reached    position  // of the last frame
 	advanced   gate.Gate // opens when reached or the playlist changes
+
+	shown     playlist.Segment // the open one, as it was last published
+	withdrawn []withdrawal
 }
 
 // newRenditionLocked returns a rendition with the targets of the playlists, which those of a later run may be below.
@@ -61,6 +64,7 @@ func (x *rendition) segmentLocked(r, next *hlsindex.Record) playlist.Segment {
 
 // publishLocked makes a change of the playlist visible.
 func (x *rendition) publishLocked() {
+	x.noteWithdrawalLocked()
 	x.ForgetInitsLocked()
 	x.PublishLocked()
 	x.advanced.Open()
@@ -154,7 +158,7 @@ func (x *rendition) appendLocked(s playlist.Segment) {
 		}
 	}
 	m.Segments = slices.Clone(m.Segments[first:]) // so that nothing holds the old ones
-	pinned := 0
+	pinned := x.withdrawnSizeLocked()
 	for _, s := range m.Segments {
 		pinned += parts.Size(s.Parts)
 	}

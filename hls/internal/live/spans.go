@@ -132,11 +132,12 @@ func (x *rendition) listsBeyondLocked(cut hlsindex.Summary) bool {
 	return end+time.Millisecond >= hlsindex.Time(cut.End, open.Timescale)
 }
 
-// truncateLocked forgets what the previous publisher had announced after the end of its span. That can withdraw parts, which
-// is better than a segment that no other server has.
+// truncateLocked forgets what the previous publisher had announced after the end of its span. That can take parts out of
+// the playlist, which is better than a segment that no other server has.
 func (x *rendition) truncateLocked(last uint64, summary hlsindex.Summary) {
 	x.Records = slices.DeleteFunc(slices.Clone(x.Records), func(r *hlsindex.Record) bool { return r.Sequence > last })
 	if next := x.Media.Next(); next > last || next == last && x.listsBeyondLocked(summary) {
 		x.Media.Open, x.unfinished = nil, unfinished{}
+		x.noteWithdrawalLocked()
 	}
 }

@@ -150,7 +150,7 @@ func (t *transcodedRendition) addLocked(s playlist.Segment) {
 		oldest--
 	}
 	t.expired = slices.Clone(all[oldest:first])
-	size := 0
+	size := t.withdrawnSizeLocked()
 	for _, s := range all[oldest:] {
 		size += parts.Size(s.Parts)
 	}

@@ -80,6 +80,18 @@ func filesIn(url string, p *hlscheck.Playlist) (urls []string) {
 	return slices.Compact(urls)
 }
 
+// partsIn returns the URLs of the parts that some segments of a media playlist list.
+func partsIn(url string, segments ...hlscheck.Segment) (urls []string) {
+	for _, segment := range segments {
+		for _, part := range segment.Parts {
+			if !part.Gap {
+				urls = append(urls, hlscheck.Resolve(url, part.URI))
+			}
+		}
+	}
+	return urls
+}
+
 // demand asks a server for files side by side, as viewers do. It follows a redirection, and reports how many there were.
 func (w *world) demand(s *Service, urls []string) (redirections int) {
 	var asking sync.WaitGroup
@@ -154,6 +166,47 @@ func TestOtherServerIsBehindAtATakeover(t *testing.T) {
 				w.want(late, "/cam/unknown/video/1.m4s", http.StatusNotFound)
 				if waited := time.Since(began); waited > 0 {
 					t.Errorf("a run that nobody has is awaited for %v", waited)
+				}
+			})
+		})
+	}
+}
+
+// A server whose relay switches late lists parts that the archive's cut leaves out. Its viewers still get them.
+func TestWithdrawnPartsStayAvailable(t *testing.T) {
+	for name, phase := range map[string]time.Duration{"the segment is cut": ms(450), "the segment is dropped": ms(1950)} {
+		t.Run(name, func(t *testing.T) {
+			simulate(t, func(w *world) {
+				defer w.archive(t.TempDir())()
+				primary, standby, behind := w.marked('a'), w.marked('b'), w.edge()
+				off := primary.air(path{})
+				behind.switchTo(primary)
+				primary.transcode("first")
+				primary.playAndClose(40 * time.Second)
+				standby.playAndClose(40 * time.Second)
+				time.Sleep(ms(3050))
+				s := behind.server()
+				playlists := append(w.renditionURLs(s), strings.Replace(w.videoURL(s, "cam"), "/90p/", "/audio/", 1))
+				listedParts := func() (urls []string) {
+					for _, url := range playlists {
+						urls = append(urls, partsIn(url, w.playlist(s, url).Segments...)...)
+					}
+					return urls
+				}
+				listedParts() // starts the encoders
+				time.Sleep(12*time.Second + phase - time.Since(primary.began))
+				listedParts()
+				off()
+				standby.air(path{})
+				time.Sleep(ms(1200))
+				listed := listedParts()
+				behind.switchTo(standby)
+				for range 3 { // target durations
+					time.Sleep(2 * time.Second)
+					listedParts()
+					if n := w.demand(s, listed); n > 0 {
+						t.Errorf("%d of the server's own parts are redirected", n)
+					}
 				}
 			})
 		})

@@ -16,6 +16,7 @@ import (
 
 // TestRandomEvents has publishers, relays, servers, workers and the archive come and go. After each event, the
 // invariants of all streams and recordings hold, each server has the files that it lists, and a URL has one content.
+// A server has each part for three target durations after it has listed it, whatever has happened since.
 // While the archive stays, each server also has the segments of the publishers that any other lists.
 func TestRandomEvents(t *testing.T) {
 	for seed := range testtool.Rounds(2, 6, 300) {
@@ -51,7 +52,16 @@ type show struct {
 	edges    []*edge
 	servers  []*Service
 	bodies   sync.Map // by URL
+	parts    sync.Map // when each listedPart was last listed
 }
+
+type listedPart struct {
+	server *Service
+	url    string
+}
+
+// partAvailability is three target durations (RFC 8216bis, section 6.2.2).
+const partAvailability = 6 * time.Second
 
 func newShow(w *world, random *rand.Rand, steady bool) *show {
 	x := &show{world: w, random: random, began: time.Now(), steady: steady, folder: w.TempDir()}
@@ -115,7 +125,7 @@ func (x *show) step() {
 func (x *show) takeOver(first int) {
 	x.note("a takeover, at relay %d first", first)
 	x.current = x.encoders[1-slices.Index(x.encoders, x.current)]
-	x.edges[first].switchTo(x.current)
+	x.switchEdge(first)
 	time.Sleep(ms(50 * x.random.IntN(8)))
 	x.off()
 	x.off = x.current.air(path{})
@@ -127,11 +137,36 @@ func (x *show) takeOver(first int) {
 		viewer.Go(func() { x.demand(x.servers[1-first], listed) })
 	}
 	time.Sleep(ms(50))
-	x.edges[1-first].switchTo(x.current)
+	x.switchEdge(1 - first)
 	if x.worker != nil { // it follows the new publisher
 		time.Sleep(ms(50 * x.random.IntN(20)))
 		x.worker.kill()
 		x.startWorker()
+	}
+}
+
+// switchEdge changes the publisher at a relay, just after its viewers have read the playlists.
+func (x *show) switchEdge(i int) {
+	for _, url := range x.sourceURLs(x.servers[i]) {
+		x.noteParts(x.servers[i], url, x.playlist(x.servers[i], url))
+	}
+	x.edges[i].switchTo(x.current)
+}
+
+func (x *show) noteParts(s *Service, url string, p *hlscheck.Playlist) {
+	for _, part := range partsIn(url, p.Segments...) {
+		x.parts.Store(listedPart{s, part}, time.Now())
+	}
+}
+
+// checkParts demands the parts that a server has listed lately.
+func (x *show) checkParts(s *Service) {
+	for key, at := range x.parts.Range {
+		if part := key.(listedPart); part.server == s && time.Since(at.(time.Time)) <= partAvailability {
+			if status, _ := x.sameBytes(s, &x.bodies)(x.ctx, part.url); status != http.StatusOK {
+				x.Errorf("%s was listed %v ago, and has the status %d", part.url, time.Since(at.(time.Time)), status)
+			}
+		}
 	}
 }
 
@@ -141,11 +176,17 @@ func (x *show) note(format string, args ...any) {
 	x.Logf("%v: %s", time.Since(x.began), fmt.Sprintf(format, args...))
 }
 
-// sourceFiles returns the URLs of what a server lists of the publishers' own renditions.
-func (x *show) sourceFiles(s *Service) []string {
+// sourceURLs returns those of the playlists of the publishers' own renditions.
+func (x *show) sourceURLs(s *Service) []string {
 	urls := x.renditionURLs(s)
 	video := urls[slices.IndexFunc(urls, func(url string) bool { return strings.Contains(url, "/video/") })]
-	return slices.Concat(x.listedFiles(s, video), x.listedFiles(s, strings.Replace(video, "/video/", "/audio/", 1)))
+	return []string{video, strings.Replace(video, "/video/", "/audio/", 1)}
+}
+
+// sourceFiles returns the URLs of what a server lists of the publishers' own renditions.
+func (x *show) sourceFiles(s *Service) []string {
+	urls := x.sourceURLs(s)
+	return slices.Concat(x.listedFiles(s, urls[0]), x.listedFiles(s, urls[1]))
 }
 
 // check has viewers of all renditions at all servers, except at those that lack the broadcast.
@@ -159,6 +200,7 @@ func (x *show) check(lacking ...int) {
 		for _, url := range x.renditionURLs(s) {
 			viewers.Go(func() { x.read(s, url) })
 		}
+		viewers.Go(func() { x.checkParts(s) })
 		if x.steady {
 			x.read(s, x.videoURL(s, "cam/.rewind"))
 		}
@@ -180,6 +222,7 @@ func (x *show) read(s *Service, url string) {
 	if wrong := p.Check(); len(wrong) > 0 {
 		x.Errorf("%s: %q\n%s", url, wrong, text)
 	}
+	x.noteParts(s, url, p)
 	for _, file := range filesIn(url, p) {
 		if status, _ := x.sameBytes(s, &x.bodies)(x.ctx, file); status != http.StatusOK {
 			x.Errorf("%s is listed, and has the status %d", file, status)
