@@ -21,7 +21,8 @@ const BRIEF = 400, LASTING = 2500, MISSES = 6000;
 const SAMPLE = 800;
 
 /** A trial begins within `start` of a group's beginning, so that it brings little of the past. It waits for its first byte up
- * to `timeout`, as a transcoder may have to start, and ends early if audio lags by `harm`. Its queue is gone after `drain`. */
+ * to `timeout`, as a transcoder may have to start, and ends early if audio lags by `harm`, or if a recording has no more than
+ * that buffered. Its queue is gone after `drain`. */
 const TRIAL = { start: 300, shortest: 1000, longest: 1500, timeout: 3000, harm: 300, drain: 1000 };
 
 /** The wait for a trial doubles from `first` to `usual`. It grows up to `longest` while trials mislead: their step fails
@@ -54,6 +55,7 @@ const INTERRUPTED = 500;
  * @property {number[]} size of the player, see bestForSize
  * @property {number} [fixed] the index of the step that the viewer has chosen; -1 = none
  * @property {boolean} [recorded] the ladder is that of a recording
+ * @property {import("./keyframes.js").Position} [position] in that recording
  * @property {Step} [original] the publisher's own video, which is not in the ladder if the browser cannot decode it
  * @property {number} bytes received since the last decision
  * @property {Arrivals} [video] of the step that was last decided on
@@ -128,7 +130,7 @@ export class AdaptiveBitrate {
 
   /** Takes in the measurements, and forgets what they have outdated. @param {number} now @param {Facts} facts */
   #observe(now, facts) {
-    const { ladder, video, audio, recorded = false } = facts, previous = this.#previous;
+    const { ladder, video, recorded = false } = facts, previous = this.#previous;
     this.#previous = { at: now, recorded };
     this.#throughput.add(now, facts.bytes);
     if (video?.bitrate) this.#measured.set(this.#playing, video.bitrate);
@@ -137,7 +139,7 @@ export class AdaptiveBitrate {
     if (recorded && !previous.recorded && previous.tooMuch) this.#ceiling = below(previous.tooMuch);
     if (recorded !== previous.recorded) this.#strain.last = -Infinity;
     if (!video || isChosen(facts) || !ladder.some(({ name }) => name === this.#postponed?.step.name)) this.#postponed = null;
-    if (video && !recorded) this.#keyFrames.observe(video, audio);
+    this.#keyFrames.observe(facts);
     if (!video && (recorded !== previous.recorded || !recorded && now - previous.at >= INTERRUPTED)) this.#resume(now, facts);
   }
 
@@ -193,11 +195,10 @@ export class AdaptiveBitrate {
     const { ladder } = facts, lowest = ladder.length - 1;
     if (at === lowest || isChosen(facts)) return this.#judgeLowest(now, facts, at, missing);
     const fits = ladder.findIndex((_, i) => i === lowest || i > at && this.#need(facts, i) <= HEADROOM * capacity);
-    if (facts.recorded) this.#lower(now, ladder[fits]);
-    else this.#stepDown(now, facts, { at, fits, capacity });
+    this.#stepDown(now, facts, { at, fits, capacity });
   }
 
-  /** Leaves a live step for one that fits, with as short a freeze as the key frames allow.
+  /** Leaves a step for one that fits, with as short a freeze as the key frames allow.
    * @param {number} now @param {Facts} facts @param {{ at: number, fits: number, capacity: number }} line */
   #stepDown(now, facts, { at, fits, capacity }) {
     const freeze = (/** @type {number} */ index) => this.#keyFrames.freeze(now, this.#speed(facts, index, capacity));
@@ -262,12 +263,13 @@ export class AdaptiveBitrate {
   }
 
   /** @param {number} now @param {Facts} facts @param {Step} step */
-  #trialDue(now, { video, audio }, step) {
+  #trialDue(now, facts, step) {
+    const { video, audio } = facts;
     if (step.name === this.#left.name && now - this.#left.at < WAIT.usual) return false;
     if (this.#postponed || this.#check.running) return false;
     if (this.#check.cleared(now)) return false; // a transcoder that is late gets no more work
     const longest = Math.max(WAIT.usual, this.#keyFrames.interval);
-    const groupBegan = (video ?? audio)?.groupBegan ?? -Infinity, calm = now - this.#strain.last >= STRAINED && (audio?.lag ?? 0) < TRIAL.harm;
+    const groupBegan = (video ?? audio)?.groupBegan ?? -Infinity, calm = now - this.#strain.last >= STRAINED && !hasNoMargin(facts);
     return now >= this.#nextTrial && calm && (now - groupBegan <= TRIAL.start || now >= this.#nextTrial + longest);
   }
 
@@ -282,7 +284,7 @@ export class AdaptiveBitrate {
   #judgeTrial(now, facts, index, since) {
     const { trial, audio, ladder } = facts, lasted = now - (trial?.began ?? Infinity);
     const stalled = !facts.recorded && !this.#throughput.flowing(now) && lasted > 0; // fetches pause when the buffer is full
-    const harmful = audio !== undefined && (audio.lag >= TRIAL.harm || stalled);
+    const harmful = hasNoMargin(facts) || audio !== undefined && stalled;
     const enough = this.#audioOnly && showsParts(facts) ? this.#need(facts, index, PARTIAL.resume) : this.#need(facts, index) / HEADROOM;
     if (trial && this.#passes(now, trial, enough)) {
       this.#ceiling = index === 0 ? null : ladder[index];
@@ -314,6 +316,12 @@ function isChosen({ ladder, fixed = -1 }) {
 /** The index of the step that would play on any line. @param {Facts} facts */
 function bestOf({ ladder, size, fixed = -1 }) {
   return fixed < 0 ? bestForSize(ladder, size) : Math.min(fixed, ladder.length - 1);
+}
+
+/** Whether a trial would cost the viewer media. A relay gives all fetches of a recording an equal share, so there a trial also
+ * slows the tracks that play. @param {Facts} facts */
+function hasNoMargin({ audio, position }) {
+  return position ? position.ahead <= TRIAL.harm : (audio?.lag ?? 0) >= TRIAL.harm;
 }
 
 /** Whether audio may play alone. @param {Facts} facts */

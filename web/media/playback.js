@@ -22,7 +22,7 @@ const FOREIGN = 10_000;
 /** @typedef {import("./replay.js").RecordedTrack} RecordedTrack */
 
 /** What is fed of a kind. begun: the engine is ready for it; from: the position at which it began; fed: the highest time that it has had;
- * joining: it began during playback, and has not caught up yet.
+ * joining: it began during playback or a pause, and has not caught up yet.
  * @typedef {{ reader: TrackReader, begun: boolean, from: number, fed: number, joining: boolean }} Lane */
 
 /** What an engine plays by. @typedef {{ readonly position: number, readonly running: boolean }} PlaybackClock */
@@ -52,6 +52,7 @@ export class Playback {
   #limited = false; // the line carries less than the player could show
   #rejected = /** @type {Set<string>} */ (new Set()); // codecs
   #loaded = /** @type {number | null} */ (null); // when the frames for a seek were there
+  #shown = false; // the screen has had the frame that was sought since before the seek
   #closed = false;
   #replay;
   #engine;
@@ -75,6 +76,12 @@ export class Playback {
 
   get running() {
     return this.#since !== null;
+  }
+
+  /** Whether the clock stands still, or runs on without the video, which is late. */
+  get stalled() {
+    const video = this.#lanes.get("video");
+    return !this.running || video !== undefined && this.#trails(video) && this.#lacks(video, this.position);
   }
 
   /** How much of all tracks has arrived beyond the position. */
@@ -102,10 +109,12 @@ export class Playback {
     return { list: tracks.map((t) => t.rendition), now: tracks.findIndex((t) => t === this.#lanes.get(kind)?.reader.track) };
   }
 
-  /** @param {number} time @param {boolean} [paused] */
-  seek(time, paused = this.#paused) {
+  /** @param {number} time @param {boolean} [paused]
+   * @param {boolean} [shown] the frame at that time is on the screen already, so audio need not wait until it is fetched again */
+  seek(time, paused = this.#paused, shown = false) {
     const playback = this;
     this.#paused = paused;
+    this.#shown = shown;
     this.#stopReading();
     [this.#at, this.#since, this.#skew, this.#loaded, this.seeking, this.finished] = [time, null, null, null, true, false];
     this.#engine.follow({ get position() { return playback.position + (playback.#skew ?? 0); }, get running() { return playback.running; } });
@@ -166,8 +175,10 @@ export class Playback {
     let bytes = this.#trial?.download.poll(now, 0) ?? 0;
     for (const reader of this.#coming.values()) bytes += reader.download.poll(now, Infinity);
     for (const lane of this.#lanes.values()) bytes += lane.reader.download.poll(now, this.#aheadOf(lane));
+    const ahead = Math.min(...[...this.#lanes.values()].filter((lane) => !this.#exhausted(lane)).map((lane) => this.#aheadOf(lane)));
+    const position = { time: this.position + (this.#skew ?? 0), waits: this.#waitsForVideo, ahead };
     const { play, trial, limited } = quality.decide(now, {
-      ladder: tracks.map((t) => t.rendition), recorded: true, bytes, partial, trial: this.#trial?.download,
+      ladder: tracks.map((t) => t.rendition), recorded: true, position, bytes, partial, trial: this.#trial?.download,
       video: this.#lanes.get("video")?.reader.download, audio: audio ? this.#lanes.get("audio")?.reader.download ?? new Arrivals() : undefined,
     });
     this.#limited = limited;
@@ -223,7 +234,7 @@ export class Playback {
   async #begin(track) {
     const { rendition } = track, from = this.position, tried = this.#trial?.track === track ? this.#trial : null;
     const reader = this.#coming.get(track) ?? tried ?? this.#read(track, from);
-    const lane = { reader, begun: false, from, fed: -Infinity, joining: !this.seeking };
+    const lane = { reader, begun: false, from, fed: -Infinity, joining: !this.seeking || this.#shown };
     if (reader === tried) this.#trial = null;
     this.#coming.delete(track);
     this.#lanes.set(rendition.kind, lane);
@@ -297,7 +308,7 @@ export class Playback {
     for (let frame = reader.peek(); frame && frame.from - skew <= position + FEED && !this.#rests(lane); frame = reader.peek()) {
       if (frame.from - skew >= this.until) break;
       reader.take();
-      if (frame.first) reader.download.due(this.#options.clock.now());
+      if (frame.first && frame.from - skew >= position) reader.download.due(this.#options.clock.now());
       lane.fed = Math.max(lane.fed, frame.to - skew);
       if (rendition.kind === "audio" && frame.to - skew < position - PREROLL) continue;
       this.#engine.put(rendition, /** @type {any} */ (this.#engine.open(rendition, frame.payload, frame.first, this)));
@@ -308,21 +319,30 @@ export class Playback {
     if (this.seeking && (exhausted || this.#rests(lane))) this.#engine.rest(rendition);
   }
 
-  /** Whether audio plays on when a lane of video is late, as it does live: after a switch, and on a line at its limit.
+  /** Whether the clock cannot run without video: the engine needs it, a seek has to show it, or there is nothing else. */
+  get #waitsForVideo() {
+    return this.#engine.needsVideo || this.seeking && !this.#shown || !this.#hasAudio;
+  }
+
+  /** Whether audio plays on when a lane of video is late, as it does live: after a switch or a pause, and on a line at its limit.
    * @param {Lane} lane */
   #trails(lane) {
-    const dispensable = lane.reader.track.rendition.kind === "video" && !this.#engine.needsVideo && !this.seeking;
-    return dispensable && (lane.joining || this.#limited) && this.#hasAudio;
+    return lane.reader.track.rendition.kind === "video" && (lane.joining || this.#limited) && !this.#waitsForVideo;
+  }
+
+  /** Whether frames of a lane up to a time are still to come. @param {Lane} lane @param {number} time */
+  #lacks(lane, time) {
+    return !(lane.fed >= time || this.#exhausted(lane) || lane.begun && lane.reader.peek());
   }
 
   /** Stops the clock while a track has nothing to play, and starts it when all have enough. @param {Lane[]} lanes */
   #pace(lanes) {
     const { position, running } = this, needed = position + (running ? 0 : START);
     const awaited = lanes.filter((lane) => !this.#trails(lane));
-    const starved = awaited.filter((lane) => (lane.begun || !running) && !(lane.fed >= needed || this.#exhausted(lane) || lane.begun && lane.reader.peek()));
+    const starved = awaited.filter((lane) => (lane.begun || !running) && this.#lacks(lane, needed));
     const ready = lanes.length > 0 && starved.length === 0, now = this.#options.clock.now();
     if (ready) this.#loaded ??= now;
-    const sought = this.seeking && ready && (this.#engine.settled || now - Number(this.#loaded) >= SETTLE);
+    const sought = this.seeking && ready && (!this.#waitsForVideo || this.#engine.settled || now - Number(this.#loaded) >= SETTLE);
     if (sought) this.seeking = false;
     this.#run(ready && !this.seeking && !this.#paused);
     if (running && starved.length > 0) {

@@ -218,9 +218,9 @@ export class Rewind {
     this.#recordings.close();
   }
 
-  /** Counts how long a recording on probation stands still. A relay that is lost says nothing of the line. @param {number} now */
+  /** Counts how long a recording on probation, or its video, stands still. A relay that is lost says nothing of the line. @param {number} now */
   #countStall(now) {
-    const waits = !this.#paused && this.state === "waiting" && this.#recordings.connection?.link.signal.aborted === false;
+    const waits = !this.#paused && this.playback?.stalled && this.#recordings.connection?.link.signal.aborted === false;
     if (waits && now < this.#fallback) this.#stalled += now - this.#judged;
     this.#judged = now;
   }
@@ -310,7 +310,7 @@ export class Rewind {
     this.#fallback = -Infinity;
     this.#fresh = false;
     const span = this.#recordings.at(time);
-    this.#enter(span, Math.max(time - span.shift, span.from));
+    this.#enter(span, Math.max(time - span.shift, span.from), hold);
   }
 
   /** @param {import("../media/spans.js").Span} span */
@@ -320,8 +320,9 @@ export class Rewind {
     this.#enter(span, span.from);
   }
 
-  /** @param {import("../media/spans.js").Span} span @param {number} timestamp of its run */
-  #enter(span, timestamp) {
+  /** @param {import("../media/spans.js").Span} span @param {number} timestamp of its run
+   * @param {boolean} [shown] the frame at the timestamp is on the screen */
+  #enter(span, timestamp, shown = false) {
     if (!this.playback) {
       this.#live.suspended = true;
       this.#engine.paused = false; // the clock pauses it
@@ -333,6 +334,6 @@ export class Rewind {
     }
     this.#playing = span;
     this.playback.until = span.to;
-    this.playback.seek(timestamp, this.#paused);
+    this.playback.seek(timestamp, this.#paused, shown);
   }
 }

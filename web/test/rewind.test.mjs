@@ -29,24 +29,24 @@ const json = (value) => ({ payload: new TextEncoder().encode(JSON.stringify(valu
 
 /** A line that is shared equally among fetches, as a relay does it. rates: of the tracks; heights: of those with video. */
 class FakeLine {
-  rates = { audio: AUDIO, video: 1_200_000, video2: 400_000 };
-  heights = { video: 360, video2: 180 };
+  rates = { audio: AUDIO, video: 1_200_000, video2: 400_000, video3: 150_000 };
+  heights = { video: 360, video2: 180, video3: 90 };
   #transfers = new Set();
 
   constructor(capacity) {
     this.capacity = capacity;
   }
 
-  /** Yields frames as they get through. It is a response, as that of Session.fetch is. */
-  carry(frames, bytes, signal) {
-    const bell = new Bell(), transfer = { received: 0, over: false, bytes, bell };
+  /** Yields frames as they get through. It is a response, as that of Session.fetch is. made: the share that exists by now. */
+  carry(frames, { bytes, count, made }, signal) {
+    const bell = new Bell(), transfer = { received: 0, over: false, bell, get bytes() { return Math.floor(bytes * made()); } };
     const end = () => { transfer.over = true; this.#transfers.delete(transfer); bell.ring(); };
     this.#transfers.add(transfer);
     signal.addEventListener("abort", end);
     transfer[Symbol.asyncIterator] = async function* () {
       let sent = 0;
       for await (const { payload } of frames) {
-        const padded = new Uint8Array(bytes / (GROUP / FRAME));
+        const padded = new Uint8Array(bytes / count);
         padded.set(payload);
         for (sent += padded.length; transfer.received < sent && !transfer.over;) await bell.next;
         signal.throwIfAborted();
@@ -69,15 +69,21 @@ class FakeLine {
 }
 
 /** A relay with one run. tracks: the first and last group of each; lost: groups that are not listed; deleted: those that
- * still are; open: the group of a track that does not end. */
+ * still are; open: the group of a track that does not end; interval: the time between key frames; edge: the
+ * timestamp of the newest frame when the clock began. */
 class FakeSession {
   fetched = [];
   broken = false;
   names = feed([{ name: "r1.hang", live: true }]);
 
   constructor(clock, { tracks = { video: [0, 99], audio: [0, 99] }, ended = true, lost = () => false, deleted = () => false, skew = 0,
-    broadcast = "cam", open = "", line = null }) {
-    Object.assign(this, { clock, tracks, ended, lost, deleted, skew, broadcast, open, line });
+    broadcast = "cam", open = "", line = null, interval = GROUP, edge = Infinity }) {
+    Object.assign(this, { clock, tracks, ended, lost, deleted, skew, broadcast, open, line, interval, edge });
+  }
+
+  /** How long a group of a track lasts. */
+  #length(name) {
+    return name.startsWith("video") ? this.interval : GROUP;
   }
 
   announced(prefix) {
@@ -87,9 +93,9 @@ class FakeSession {
 
   get catalog() {
     const tracks = Object.entries(this.tracks).map(([name, [first, last]]) => [name, {
-      kind: name.slice(0, 5), timeline: `${name}.timeline`, startMs: ZERO + first * GROUP,
+      kind: name.slice(0, 5), timeline: `${name}.timeline`, startMs: ZERO + first * this.#length(name),
       rendition: { codec: name, codedHeight: this.line?.heights[name], bitrate: this.line?.rates[name] },
-      ...(this.ended && { endMs: ZERO + (last + 1) * GROUP - FRAME }),
+      ...(this.ended && { endMs: ZERO + (last + 1) * this.#length(name) - FRAME }),
     }]);
     return json({ replay: { ended: this.ended, tracks: Object.fromEntries(tracks) } });
   }
@@ -108,13 +114,13 @@ class FakeSession {
     assert.match(path, new RegExp(`^${this.broadcast}/\\.rewind/r\\d(_\\w+)?\\.hang$`));
     if (name === "catalog.json") return this.catalogs = feed([feed([this.catalog], { sequence: 0 })]);
     if (start !== undefined) return feed([feed([], { sequence: this.#groups(name).find((n) => n >= start && !this.deleted(n)) })]);
-    return feed([feed([json(this.#groups(name.replace(".timeline", "")).map((n) => [ZERO + n * GROUP, [n, 0], 0]))], { sequence: 0 })]);
+    return feed([feed([json(this.#groups(name.replace(".timeline", "")).map((n) => [ZERO + n * this.#length(name), [n, 0], 0]))], { sequence: 0 })]);
   }
 
   async *#frames(name, sequence, signal) {
-    for (let at = 0; at < GROUP; at += FRAME) {
+    for (let at = 0; at < this.#length(name); at += FRAME) {
       if (this.broken && at > 0) await new Promise((_, fail) => { signal.addEventListener("abort", fail); });
-      yield { payload: new Writer().varint((ZERO + this.skew + sequence * GROUP + at) * 1000).u8(0).done() };
+      yield { payload: new Writer().varint((ZERO + this.skew + sequence * this.#length(name) + at) * 1000).u8(0).done() };
     }
     if (this.open === `${name} ${sequence}`) await new Promise((_, fail) => { signal.addEventListener("abort", fail); });
   }
@@ -125,8 +131,10 @@ class FakeSession {
     await this.clock.sleep(RTT, signal);
     signal.throwIfAborted();
     if (this.lost(sequence, name) || this.deleted(sequence)) throw Object.assign(new Error("no such group"), { name: "NotFoundError" });
-    const frames = this.#frames(name, sequence, signal);
-    return this.line?.carry(frames, (this.line.rates[name] * GROUP) / 8000, signal) ?? Object.assign(frames, { received: 0, over: true });
+    const frames = this.#frames(name, sequence, signal), length = this.#length(name);
+    if (!this.line) return Object.assign(frames, { received: 0, over: true });
+    const made = () => Math.min(Math.max((this.edge + this.clock.now() - ZERO) / length - sequence, 0), 1);
+    return this.line.carry(frames, { bytes: (this.line.rates[name] * length) / 8000, count: length / FRAME, made }, signal);
   }
 }
 
@@ -549,6 +557,80 @@ for (const needsVideo of [false, true]) {
     }
   });
 }
+
+const THREE = { video: [0, 199], video2: [0, 199], video3: [0, 199], audio: [0, 199] };
+
+/** A live viewer of the second of three recorded renditions, which is the best that the line carries. The position is age after
+ * a key frame, and 0.8 s behind the live edge. */
+async function onSecondOfThree(interval, age) {
+  const line = new FakeLine(750_000), position = ZERO + 160_000 + age, edge = position + 800;
+  const ladder = Object.entries(line.heights).map(([name, height]) => ({ name, width: 2 * height, height, bitrate: line.rates[name] }));
+  const player = await watching({ ended: false, tracks: THREE, line, interval, edge }, { ...LIVE, edge, position });
+  const video = [new Arrivals(), new Arrivals()];
+  for (let since = 0, step = 0; since <= 24_000; since += RTT) {
+    const now = player.clock.now() - 24_000 + since, pts = edge - 24_000 + (step === 0 ? 0.6 * since : since);
+    const bytes = step === 0 ? 9000 : 5000;
+    video[step].frame(now, pts, bytes, (pts - ZERO) % interval === 0);
+    step = Math.max(step, Math.min(player.quality.decide(now, { ladder, bytes, video: video[step], partial: false }).play, 1));
+  }
+  player.live.qualities = { list: ladder, now: 1 };
+  return player;
+}
+
+/** Plays on, and returns for how many milliseconds the clock stood still, and for how many the engine had no frame of video. */
+async function losses({ rewind, engine, pass }, ms) {
+  const lost = { silent: 0, frozen: 0 };
+  for (let t = 0; t < ms; t += RTT) {
+    const newest = Math.max(...["video", "video2", "video3"].map((name) => engine.got[name]?.at(-1) ?? -Infinity));
+    if (!rewind.playback.running) lost.silent += RTT;
+    if (newest < rewind.currentTime - FRAME / 1000) lost.frozen += RTT;
+    await pass(RTT);
+  }
+  return lost;
+}
+
+for (const interval of [2000, 8000, 16_000]) {
+  test(`a pause on a narrow line costs no audio anywhere in a key frame interval of ${interval} ms, and little video`, async () => {
+    for (let age = interval - 100; age > 0; age -= interval / 10) {
+      const player = await onSecondOfThree(interval, age), { rewind, engine, pass } = player;
+      engine.settled = false;
+      rewind.paused = true;
+      await pass(1000);
+      rewind.paused = false;
+      const { silent, frozen } = await losses(player, 2 * interval + 10_000);
+      assert.equal(silent, 0, `${age} ms after a key frame`);
+      assert.ok(frozen <= 1000 + interval / 8, `${age} ms after a key frame: frozen for ${frozen} ms`);
+      assert.equal(rewind.playback.choices("video").now, 1, `${age} ms after a key frame`);
+    }
+  });
+}
+
+for (const [what, begin] of Object.entries({
+  "a seek": ({ rewind }) => rewind.seek(87.5),
+  "a pause in an engine that needs video": ({ rewind, engine }) => {
+    engine.needsVideo = true;
+    rewind.paused = true;
+    rewind.paused = false;
+  },
+})) {
+  test(`${what} late in a long group begins with a rendition that catches up soon, wherever the live edge is`, async () => {
+    const player = await onSecondOfThree(8000, 7500);
+    begin(player);
+    const { silent } = await losses(player, 6000);
+    assert.ok(silent > 0 && silent <= 3000, `waited for ${silent} ms`);
+  });
+}
+
+test("a step down in a recording with long groups costs no audio, and little video", async () => {
+  for (let age = 0; age < 8000; age += 1000) {
+    const line = new FakeLine(4e6), player = await watching({ tracks: THREE, line, interval: 8000 });
+    await player.pass(16_000 + age);
+    line.capacity = 750_000;
+    const { silent, frozen } = await losses(player, 40_000);
+    assert.deepEqual([silent, player.rewind.playback.choices("video").now], [0, 1], `${age} ms after a key frame`);
+    assert.ok(frozen <= 1000, `${age} ms after a key frame: frozen for ${frozen} ms`);
+  }
+});
 
 test("a seek on a line that is known to be too slow plays the audio alone, until the line widens", async () => {
   const player = await behindNarrowLine(true), { rewind, engine, quality, line, pass } = player;
