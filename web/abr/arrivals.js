@@ -14,8 +14,9 @@ const HISTORY = 5000;
 
 /** The frames of one subscription. */
 export class Arrivals {
-  /** When the first frame began to arrive, and the newest group. */
+  /** When the first frame began to arrive. */
   began = Infinity;
+  /** When the newest group began to arrive. The first does not count: it can be as old as a key frame interval. */
   groupBegan = -Infinity;
   /** The timestamp at which the newest group begins, and how long the one before lasted; 0 = unknown. */
   keyFrame = -Infinity;
@@ -52,7 +53,7 @@ export class Arrivals {
   /** A frame has arrived. @param {number} now @param {number} pts @param {number} bytes @param {boolean} first of its group */
   frame(now, pts, bytes, first) {
     this.receiving(now, pts);
-    if (first) this.groupBegan = now;
+    if (first && this.keyFrame > -Infinity) this.groupBegan = now;
     if (first && pts > this.#newest) {
       this.interval = pts > this.keyFrame && this.keyFrame > -Infinity ? pts - this.keyFrame : 0;
       this.keyFrame = pts;

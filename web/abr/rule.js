@@ -265,12 +265,12 @@ export class AdaptiveBitrate {
   /** @param {number} now @param {Facts} facts @param {Step} step */
   #trialDue(now, facts, step) {
     const { video, audio } = facts;
-    if (step.name === this.#left.name && now - this.#left.at < WAIT.usual) return false;
+    const earliest = Math.max(this.#nextTrial, step.name === this.#left.name ? this.#left.at + WAIT.usual : -Infinity);
     if (this.#postponed || this.#check.running) return false;
     if (this.#check.cleared(now)) return false; // a transcoder that is late gets no more work
     const longest = Math.max(WAIT.usual, this.#keyFrames.interval);
     const groupBegan = (video ?? audio)?.groupBegan ?? -Infinity, calm = now - this.#strain.last >= STRAINED && !hasNoMargin(facts);
-    return now >= this.#nextTrial && calm && (now - groupBegan <= TRIAL.start || now >= this.#nextTrial + longest);
+    return now >= earliest && calm && (now - groupBegan <= TRIAL.start || now >= earliest + longest);
   }
 
   /** A trial passes if the line carries both steps, or enough for the higher one.

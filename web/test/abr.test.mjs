@@ -104,6 +104,25 @@ onLines("with a key frame every 8 s, video is back within 3 s of a pause on a na
   return longestFreeze(from(decisions, paused + 1)) <= 3 && from(decisions, paused).every((d) => d.play > 0) && decisions.at(-1).play === 1;
 });
 
+/** Whether there are trials, and all begin within a second of a key frame. One that passes later freezes while it catches up. */
+function triesAtKeyFrames(decisions) {
+  const begun = decisions.filter(({ trial }, i) => trial >= 0 && trial !== decisions[i - 1].trial);
+  return begun.length > 0 && begun.every(({ at }) => at % 8 < 1);
+}
+
+onLines("with a key frame every 8 s, a trial waits for one, however late the worker's first group comes", 0.9, (world) => {
+  for (const step of longGroups(world).ladder.slice(1)) step.track = step.name;
+  world.workerStart = world.random(1000, 1500);
+  const narrowed = world.random(9, 12), decisions = simulate(world, 30, (s) => (s < narrowed ? wide(world) : 700e3));
+  return triesAtKeyFrames(decisions);
+});
+
+onLines("with a key frame every 8 s, the step that was too much is tried again at one", 0.95, (world) => {
+  const narrowed = world.random(10, 18), rate = (s) => (s < narrowed || s > narrowed + 8 ? 1400e3 : 700e3);
+  longGroups(world).ladder.pop();
+  return triesAtKeyFrames(simulate(world, 60, rate));
+});
+
 onLines("a still picture changes nothing, even if it was slow to come", 0.95, (world) => {
   world.still = (pts) => pts % 8000 > 0;
   world.key = (0.35 * 2000) / world.group; // each takes 0.35 s at twice the bitrate

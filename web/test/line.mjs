@@ -33,7 +33,7 @@ class Subscription {
   newest = -Infinity;
 
   constructor(now, step, world) {
-    Object.assign(this, { step, world, from: now + world.rtt / 2, pts: now - (now % world.group) });
+    Object.assign(this, { step, world, from: now + world.rtt / 2 + (step.track ? world.workerStart ?? 0 : 0), pts: now - (now % world.group) });
   }
 
   produce(now) {
@@ -52,8 +52,9 @@ class Subscription {
 }
 
 /** Plays for some seconds on a line of capacity(second) bit/s, and returns each decision with its second as `at`, and the timestamp
- * of the newest frame of video so far as `shown`. A world may have workerLag(now), by which steps with a `track` are made late, and
- * still(pts), which leaves frames of video out. No decision is made while facts(second) has `paused`. */
+ * of the newest frame of video so far as `shown`. A world may have workerLag(now), by which steps with a `track` are made late,
+ * workerStart, for how long a subscription to one brings nothing, and still(pts), which leaves frames of video out.
+ * No decision is made while facts(second) has `paused`. */
 export function simulate(world, seconds, capacity, facts = () => ({})) {
   const rule = new AdaptiveBitrate(), decisions = [], queue = [], flying = [];
   let audio = new Subscription(0, { rate: AUDIO }, world), video, trial, shown = -Infinity, queued = 0, credit = 0, bytes = 0, jitter = 0;
