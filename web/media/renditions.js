@@ -1,7 +1,7 @@
 // Which renditions a player can choose from: the catalog's and a transcoder's, less those that have failed. No clock: times are
 // given, in milliseconds.
 
-import { bestFirst } from "../abr/ladder.js";
+import { bestFirst, isRemote } from "../abr/ladder.js";
 import { TRANSCODED } from "./catalogs.js";
 
 /** For how long a rendition that cannot be received is left out. It doubles with each failure. */
@@ -34,6 +34,17 @@ export class Renditions {
   list(now, kind) {
     const decodable = preferring(this.#merged(kind), (r) => !this.rejected.has(r.codec));
     return preferring(decodable, (r) => now >= (this.#failed.get(r.name)?.until ?? now));
+  }
+
+  /** A rendition that the browser has refused stays chosen if there is no other, but is not subscribed to.
+   * @param {Rendition} rendition */
+  decodes({ codec }) {
+    return !this.rejected.has(codec);
+  }
+
+  /** The lowest video that the publisher sends itself. */
+  get original() {
+    return this.source.video.findLast((r) => !isRemote(r));
   }
 
   /** Whether the video or the audio can be decoded only as a transcoder makes it. */
