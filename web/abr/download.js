@@ -10,8 +10,11 @@ export class Download extends Arrivals {
   #responses = /** @type {Map<import("../moq.js").Group, number>} */ (new Map()); // with the bytes that were counted
   #reach = -Infinity; // the timestamp of the newest frame
 
-  /** Follows a fetched group until it is over. @param {import("../moq.js").Group} response */
+  /** Follows a fetched group until it is over. If those before are complete, the line has kept up, and the wait for this one
+   * says nothing of it: near the live edge a group is fetched only once the timeline lists it.
+   * @param {import("../moq.js").Group} response */
   follow(response) {
+    if ([...this.#responses.keys()].every(({ over }) => over)) this.rebase();
     this.#responses.set(response, 0);
   }
 

@@ -186,6 +186,7 @@ export class AdaptiveBitrate {
   #judgeVideo(now, facts, at, video) {
     const postponed = this.#postponed;
     if (postponed && this.#keyFrames.age(now) < now - postponed.at) return this.#lower(now, postponed.step);
+    if (video.lateSince === Infinity) this.#postponed = null; // the line has recovered
     if (!this.#throughput.flowing(now)) return;
     this.#drained = Math.max(this.#drained, this.#throughput.recovered);
     const late = video.lateFor(now, this.#drained), missing = video.misses[0] > Math.max(now - MISSES, this.#drained);
@@ -264,13 +265,13 @@ export class AdaptiveBitrate {
 
   /** @param {number} now @param {Facts} facts @param {Step} step */
   #trialDue(now, facts, step) {
-    const { video, audio } = facts;
-    const earliest = Math.max(this.#nextTrial, step.name === this.#left.name ? this.#left.at + WAIT.usual : -Infinity);
+    if (step.name === this.#left.name && now - this.#left.at < WAIT.usual) return false;
     if (this.#postponed || this.#check.running) return false;
     if (this.#check.cleared(now)) return false; // a transcoder that is late gets no more work
-    const longest = Math.max(WAIT.usual, this.#keyFrames.interval);
-    const groupBegan = (video ?? audio)?.groupBegan ?? -Infinity, calm = now - this.#strain.last >= STRAINED && !hasNoMargin(facts);
-    return now >= earliest && calm && (now - groupBegan <= TRIAL.start || now >= earliest + longest);
+    const { began = -Infinity, groupBegan = -Infinity } = facts.video ?? facts.audio ?? {};
+    const noKeyFrames = now - Math.max(began, groupBegan) >= Math.max(WAIT.usual, 2 * this.#keyFrames.interval);
+    const calm = now - this.#strain.last >= STRAINED && !hasNoMargin(facts);
+    return now >= this.#nextTrial && calm && (now - groupBegan <= TRIAL.start || noKeyFrames);
   }
 
   /** A trial passes if the line carries both steps, or enough for the higher one.

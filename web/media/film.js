@@ -81,6 +81,12 @@ export class Film extends EventTarget {
     return { list: audio, now: Math.max(audio.findIndex((r) => r.name === this.#audio), audio.length > 0 ? 0 : -1) };
   }
 
+  /** The audio that has arrived lately, which a recording need not wait for. @returns {import("./playback.js").Handover["audio"]} */
+  get recentAudio() {
+    const { rendition, recent } = this.#receiver.heard ?? {};
+    return rendition && recent ? { rendition, recent } : undefined;
+  }
+
   /** Whether the browser decodes the video or the audio only as a transcoder makes it, which no recording has. */
   get substituted() {
     return this.#renditions.substituted;

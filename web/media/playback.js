@@ -2,6 +2,7 @@
 // Times are in milliseconds, as the replay's timelines count them.
 
 import { Arrivals } from "../abr/arrivals.js";
+import { alike } from "./catalog.js";
 import { TrackReader } from "./trackreader.js";
 
 /** How far ahead of the clock an engine is fed, and how much has to be there for the clock to start. */
@@ -24,6 +25,10 @@ const FOREIGN = 10_000;
 /** What is fed of a kind. begun: the engine is ready for it; from: the position at which it began; fed: the highest time that it has had;
  * joining: it began during playback or a pause, and has not caught up yet.
  * @typedef {{ reader: TrackReader, begun: boolean, from: number, fed: number, joining: boolean }} Lane */
+
+/** What the live broadcast leaves to a recording that goes on from its position. The frame at that position is on the screen, so
+ * audio does not wait until video is fetched again. audio: what has arrived of it, also beyond the position.
+ * @typedef {{ audio?: { rendition: import("./catalog.js").Rendition, recent: import("./recentgroups.js").RecentGroups } }} Handover */
 
 /** What an engine plays by. @typedef {{ readonly position: number, readonly running: boolean }} PlaybackClock */
 
@@ -52,7 +57,7 @@ export class Playback {
   #limited = false; // the line carries less than the player could show
   #rejected = /** @type {Set<string>} */ (new Set()); // codecs
   #loaded = /** @type {number | null} */ (null); // when the frames for a seek were there
-  #shown = false; // the screen has had the frame that was sought since before the seek
+  #handover = /** @type {Handover | null} */ (null); // of the last seek
   #closed = false;
   #replay;
   #engine;
@@ -109,12 +114,11 @@ export class Playback {
     return { list: tracks.map((t) => t.rendition), now: tracks.findIndex((t) => t === this.#lanes.get(kind)?.reader.track) };
   }
 
-  /** @param {number} time @param {boolean} [paused]
-   * @param {boolean} [shown] the frame at that time is on the screen already, so audio need not wait until it is fetched again */
-  seek(time, paused = this.#paused, shown = false) {
+  /** @param {number} time @param {boolean} [paused] @param {Handover | null} [handover] */
+  seek(time, paused = this.#paused, handover = null) {
     const playback = this;
     this.#paused = paused;
-    this.#shown = shown;
+    this.#handover = handover;
     this.#stopReading();
     [this.#at, this.#since, this.#skew, this.#loaded, this.seeking, this.finished] = [time, null, null, null, true, false];
     this.#engine.follow({ get position() { return playback.position + (playback.#skew ?? 0); }, get running() { return playback.running; } });
@@ -126,6 +130,7 @@ export class Playback {
     if (this.#closed || this.finished) return;
     this.#choose();
     const lanes = [...this.#lanes.values()];
+    this.#putAudioFirst();
     for (const { reader } of lanes) reader.peek();
     const skew = lanes.find(({ reader }) => reader.skew !== null)?.reader.skew ?? null;
     if (skew !== null) this.#skew ??= Math.abs(skew) > FOREIGN ? skew : 0;
@@ -137,6 +142,12 @@ export class Playback {
   close() {
     this.#closed = true;
     this.#stopReading();
+  }
+
+  /** After a pause, audio is also fetched from the beginning of its group. Beside video it would get only half of the line. */
+  #putAudioFirst() {
+    const audio = this.#lanes.get("audio"), video = this.#lanes.get("video");
+    if (video) video.reader.held = !this.#waitsForVideo && (this.seeking || audio?.reader.repeats === true);
   }
 
   /** @param {Lane[]} [kept] */
@@ -224,17 +235,20 @@ export class Playback {
 
   /** @param {RecordedTrack} track @param {number} time */
   #read(track, time) {
-    return new TrackReader(this.#replay, track, time, this.#options.clock, (bytes) => {
+    const reader = new TrackReader(this.#replay, track, time, this.#options.clock, (bytes) => {
       this.#options.came(bytes);
       if (!this.running) this.tick();
     });
+    const live = this.#handover?.audio;
+    if (live && track.end === Infinity && alike(live.rendition, track.rendition)) reader.recent = live.recent;
+    return reader;
   }
 
   /** @param {RecordedTrack} track */
   async #begin(track) {
     const { rendition } = track, from = this.position, tried = this.#trial?.track === track ? this.#trial : null;
     const reader = this.#coming.get(track) ?? tried ?? this.#read(track, from);
-    const lane = { reader, begun: false, from, fed: -Infinity, joining: !this.seeking || this.#shown };
+    const lane = { reader, begun: false, from, fed: -Infinity, joining: !this.seeking || this.#handover !== null };
     if (reader === tried) this.#trial = null;
     this.#coming.delete(track);
     this.#lanes.set(rendition.kind, lane);
@@ -321,7 +335,7 @@ export class Playback {
 
   /** Whether the clock cannot run without video: the engine needs it, a seek has to show it, or there is nothing else. */
   get #waitsForVideo() {
-    return this.#engine.needsVideo || this.seeking && !this.#shown || !this.#hasAudio;
+    return this.#engine.needsVideo || this.seeking && !this.#handover || !this.#hasAudio;
   }
 
   /** Whether audio plays on when a lane of video is late, as it does live: after a switch or a pause, and on a line at its limit.

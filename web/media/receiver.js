@@ -5,6 +5,7 @@ import { Reception } from "../abr/reception.js";
 import { Bell } from "../broadcast.js";
 import { alike } from "./catalog.js";
 import { Liveness, nextGroup } from "./liveness.js";
+import { RecentGroups } from "./recentgroups.js";
 import { broadcastOf } from "./renditions.js";
 import { Sequence } from "./sequence.js";
 
@@ -24,9 +25,10 @@ const PRIORITY = { audio: 200, video: 128 };
 /** @typedef {import("./catalog.js").Rendition} Rendition */
 
 /** @typedef {{ rendition: Rendition, sequence: Sequence<any>, reception: Reception, liveness: Liveness,
- *   close: () => void, came: number, link: import("../chooser/link.js").Link | null, resumed: number, held: (() => void)[] | null }} Playing
+ *   close: () => void, came: number, link: import("../chooser/link.js").Link | null, resumed: number, held: (() => void)[] | null,
+ *   recent: RecentGroups | null }} Playing
  *   came: when its last frame did; link: over which, while that subscription lasts; resumed: when a subscription began to bring
- *   what it had missed; held: what a trial has brought, until the engine takes it */
+ *   what it had missed; held: what a trial has brought, until the engine takes it; recent: only of audio */
 
 /** What a receiver asks and tells the player.
  * @typedef {object} Owner
@@ -121,7 +123,8 @@ export class Receiver {
   #prepare(rendition) {
     const engine = this.engine, sequence = new Sequence((frame) => engine.put(rendition, frame));
     const liveness = new Liveness((signal) => this.#awaitSource(rendition, sequence.newest, signal));
-    return { rendition, sequence, reception: new Reception(), liveness, close() {}, came: -Infinity, link: null, resumed: -Infinity, held: null };
+    const recent = rendition.kind === "audio" ? new RecentGroups() : null;
+    return { rendition, sequence, reception: new Reception(), liveness, recent, close() {}, came: -Infinity, link: null, resumed: -Infinity, held: null };
   }
 
   /** Resolves with whether the publisher has gone on without a rendition of another broadcast. Our transcoder keeps its source's
@@ -202,7 +205,7 @@ export class Receiver {
   /** @param {Playing} playing @param {import("../chooser/link.js").Link} link @param {import("../moq.js").Group} group
    * @param {import("../moq.js").Track} track */
   async #group(playing, link, group, track) {
-    const { rendition, sequence, reception } = playing;
+    const { rendition, sequence, reception, recent } = playing;
     if (this.#playing.includes(playing) && sequence.foreign(performance.now(), group.sequence)) {
       group.close();
       return this.#owner.foreign();
@@ -219,11 +222,13 @@ export class Receiver {
         this.#owner.came(payload.length);
         this.came = playing.came = performance.now();
         this.delivered = playing.link = link;
+        recent?.add(group.sequence, frames, payload);
         const pts = (timestamp / track.timescale) * 1000, first = frames++ === 0;
         this.stamp = Math.max(this.stamp ?? 0, pts);
         reception.frame(this.came, pts, payload.length, first);
         deliver(() => put(this.engine.open(rendition, payload, first, reception)));
       }
+      recent?.end(group.sequence, frames);
       deliver(() => put(null));
     } catch {
       // Given up: the next group goes on.

@@ -30,6 +30,8 @@ const QUIET = 1000;
  * @property {RecordedFrame[]} unmeasured frames that came before an earlier group was complete
  * @property {number} from the timestamp of its first frame; NaN: that has not come
  * @property {number} arrived how much of its media has come
+ * @property {number} had how many of its frames have come, live or in a fetch
+ * @property {number} repeated how many frames that have come live the fetch has yet to bring again
  * @property {AbortController} quit */
 
 export class TrackReader {
@@ -37,6 +39,10 @@ export class TrackReader {
   skew = null;
   /** How its frames arrive. */
   download = new Download();
+  /** Whether it begins no fetch for now. */
+  held = false;
+  /** What has arrived of the track live. @type {import("./recentgroups.js").RecentGroups | null} */
+  recent = null;
   #groups = /** @type {FetchedGroup[]} */ ([]);
   #next = /** @type {number | null} */ (null); // the group to fetch next; null = not looked up yet
   #searching = false;
@@ -79,6 +85,11 @@ export class TrackReader {
   get reach() {
     const open = this.#groups.findIndex(({ state }) => state === "open");
     return this.#groups.slice(0, open < 0 ? undefined : open + 1).findLast(({ frames }) => frames.length > 0)?.frames.at(-1)?.to ?? -Infinity;
+  }
+
+  /** Whether a fetch is still bringing frames that have come live. It has to begin with the first of its group. */
+  get repeats() {
+    return this.#groups.some(({ state, repeated }) => state === "open" && repeated > 0);
   }
 
   /** How long a group lasts on average. */
@@ -139,15 +150,28 @@ export class TrackReader {
 
   #fill() {
     const { last, step } = this.#timeline;
-    if (!last || this.#searching || this.#closed) return;
+    if (!last || this.#searching || this.#closed || this.held) return;
     this.#next ??= this.#timeline.groupAt(this.#time);
-    const most = !this.#begun && step >= ALONE ? 1 : Math.min(Math.max(Math.ceil(AHEAD / step), FEWEST), MOST);
-    while (this.#groups.length < most && this.#next <= last.group && !this.#busy) {
+    const most = Math.min(Math.max(Math.ceil(AHEAD / step), FEWEST), MOST);
+    while (this.#groups.length < (!this.#begun && step >= ALONE ? 1 : most) && this.#next <= last.group && !this.#busy) {
       /** @type {FetchedGroup} */
-      const group = { sequence: this.#next++, state: "open", frames: [], unmeasured: [], from: NaN, arrived: 0, quit: new AbortController() };
+      const group = {
+        sequence: this.#next++, state: "open", frames: [], unmeasured: [], from: NaN, arrived: 0, had: 0, repeated: 0, quit: new AbortController(),
+      };
       this.#groups.push(group);
-      this.#fetch(group, group.quit.signal);
+      this.#recall(group);
+      if (group.state === "open") this.#fetch(group, group.quit.signal);
     }
+  }
+
+  /** Fills a group with the frames that have come live. @param {FetchedGroup} group */
+  #recall(group) {
+    const { payloads = [], complete = false } = this.recent?.get(group.sequence) ?? {};
+    for (const payload of payloads) this.#add(group, payload);
+    group.repeated = payloads.length;
+    if (!complete) return;
+    group.state = "done";
+    this.#begun = true;
   }
 
   /** Goes on after a group that the recording lacks. If the timeline lists it, retention has deleted it since, and perhaps
@@ -169,12 +193,15 @@ export class TrackReader {
   /** Fetches a group. If that breaks off, it is fetched again, and continues with the frames that are new.
    * @param {FetchedGroup} group @param {AbortSignal} signal */
   async #fetch(group, signal) {
-    for (let had = 0, failures = 0; group.state === "open" && !signal.aborted;) {
+    for (let failures = 0; group.state === "open" && !signal.aborted;) {
       const { connection } = this.#replay;
       try {
         let index = 0;
         for await (const payload of this.#replay.fetch(this.track, group, signal, (response) => this.download.follow(response))) {
-          if (index++ === had) this.#add(group, payload, had++ === 0);
+          group.repeated = Math.max(group.repeated - 1, 0);
+          if (index++ < group.had) continue;
+          this.#add(group, payload);
+          this.#came(payload.length);
         }
         group.state = "done";
         this.#begun = true;
@@ -190,8 +217,9 @@ export class TrackReader {
     this.#came(0);
   }
 
-  /** @param {FetchedGroup} group @param {Uint8Array} payload @param {boolean} first */
-  #add(group, payload, first) {
+  /** @param {FetchedGroup} group @param {Uint8Array} payload */
+  #add(group, payload) {
+    const first = group.had++ === 0;
     if (group.sequence >= this.#heard.sequence) this.#heard = { sequence: group.sequence, at: this.#clock.now() };
     const times = samplesOf(this.track.rendition, payload, first).map(({ pts }) => pts / 1000);
     if (times.length === 0) return;
@@ -202,7 +230,6 @@ export class TrackReader {
     group.frames.push(frame);
     group.unmeasured.push(frame);
     this.#measure();
-    this.#came(payload.length);
   }
 
   /** Tells the download of the frames that have arrived without a gap. */

@@ -23,7 +23,7 @@ const MOST = 2000;
 
 /** What it needs of the live broadcast.
  * @typedef {Pick<import("../media/film.js").Film, "announced" | "ended" | "run" | "edge" | "position" | "qualities" | "substituted" |
- *   "suspended" | "paused">} Live */
+ *   "recentAudio" | "suspended" | "paused">} Live */
 
 /** @typedef {import("../media/playback.js").Options & { run: string }} Options run: the one to play; "" = the newest */
 
@@ -310,7 +310,8 @@ export class Rewind {
     this.#fallback = -Infinity;
     this.#fresh = false;
     const span = this.#recordings.at(time);
-    this.#enter(span, Math.max(time - span.shift, span.from), hold);
+    const audio = span === this.#recordings.spans.at(-1) ? this.#live.recentAudio : undefined; // another run has other groups
+    this.#enter(span, Math.max(time - span.shift, span.from), hold ? { audio } : null);
   }
 
   /** @param {import("../media/spans.js").Span} span */
@@ -321,8 +322,8 @@ export class Rewind {
   }
 
   /** @param {import("../media/spans.js").Span} span @param {number} timestamp of its run
-   * @param {boolean} [shown] the frame at the timestamp is on the screen */
-  #enter(span, timestamp, shown = false) {
+   * @param {import("../media/playback.js").Handover | null} [handover] */
+  #enter(span, timestamp, handover = null) {
     if (!this.playback) {
       this.#live.suspended = true;
       this.#engine.paused = false; // the clock pauses it
@@ -334,6 +335,6 @@ export class Rewind {
     }
     this.#playing = span;
     this.playback.until = span.to;
-    this.playback.seek(timestamp, this.#paused, shown);
+    this.playback.seek(timestamp, this.#paused, handover);
   }
 }

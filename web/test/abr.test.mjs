@@ -2,6 +2,7 @@ import assert from "node:assert/strict";
 import process from "node:process";
 import test from "node:test";
 import { Arrivals } from "../abr/arrivals.js";
+import { Download } from "../abr/download.js";
 import { bestFirst, bestForSize, within } from "../abr/ladder.js";
 import { AdaptiveBitrate } from "../abr/rule.js";
 import { AUDIO, draw, simulate } from "./line.mjs";
@@ -121,6 +122,23 @@ onLines("with a key frame every 8 s, the step that was too much is tried again a
   const narrowed = world.random(10, 18), rate = (s) => (s < narrowed || s > narrowed + 8 ? 1400e3 : 700e3);
   longGroups(world).ladder.pop();
   return triesAtKeyFrames(simulate(world, 60, rate));
+});
+
+onLines("a step down that waits for a key frame is dropped when the line recovers", 0.9, (world) => {
+  const decisions = simulate(longGroups(world), 20, (s) => (s > 12 && s < 14.5 ? 850e3 : 2 * wide(world)));
+  const waited = decisions.some((d) => d.limited && d.play === 0);
+  return !waited || decisions.every((d) => d.play === 0);
+});
+
+test("the wait between two fetches is not late, unless they overlap", () => {
+  for (const over of [true, false]) {
+    const video = new Download();
+    video.follow({ over, received: 0 });
+    video.frame(0, 7900, 5000, false);
+    video.follow({ over: false, received: 0 });
+    video.frame(600, 8000, 5000, true);
+    assert.equal(video.lag, over ? 0 : 500);
+  }
 });
 
 onLines("a still picture changes nothing, even if it was slow to come", 0.95, (world) => {

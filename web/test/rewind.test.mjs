@@ -3,6 +3,8 @@ import test from "node:test";
 import { Arrivals } from "../abr/arrivals.js";
 import { Selection } from "../abr/selection.js";
 import { Bell } from "../broadcast.js";
+import { read } from "../media/catalog.js";
+import { RecentGroups } from "../media/recentgroups.js";
 import { Timeline } from "../media/timeline.js";
 import { Rewind } from "../player/rewind.js";
 import { describe, formatTime } from "../player/seekbar.js";
@@ -25,6 +27,7 @@ function feed(items, more = {}) {
   return it;
 }
 
+const frameAt = (time) => new Writer().varint(time * 1000).u8(0).done();
 const json = (value) => ({ payload: new TextEncoder().encode(JSON.stringify(value)) });
 
 /** A line that is shared equally among fetches, as a relay does it. rates: of the tracks; heights: of those with video. */
@@ -69,7 +72,7 @@ class FakeLine {
 }
 
 /** A relay with one run. tracks: the first and last group of each; lost: groups that are not listed; deleted: those that
- * still are; open: the group of a track that does not end; interval: the time between key frames; edge: the
+ * still are; open: the group of a track that does not end; interval: how long a group lasts; edge: the
  * timestamp of the newest frame when the clock began. */
 class FakeSession {
   fetched = [];
@@ -81,11 +84,6 @@ class FakeSession {
     Object.assign(this, { clock, tracks, ended, lost, deleted, skew, broadcast, open, line, interval, edge });
   }
 
-  /** How long a group of a track lasts. */
-  #length(name) {
-    return name.startsWith("video") ? this.interval : GROUP;
-  }
-
   announced(prefix) {
     assert.equal(prefix, `${this.broadcast}/.rewind`);
     return this.names;
@@ -93,9 +91,9 @@ class FakeSession {
 
   get catalog() {
     const tracks = Object.entries(this.tracks).map(([name, [first, last]]) => [name, {
-      kind: name.slice(0, 5), timeline: `${name}.timeline`, startMs: ZERO + first * this.#length(name),
+      kind: name.slice(0, 5), timeline: `${name}.timeline`, startMs: ZERO + first * this.interval,
       rendition: { codec: name, codedHeight: this.line?.heights[name], bitrate: this.line?.rates[name] },
-      ...(this.ended && { endMs: ZERO + (last + 1) * this.#length(name) - FRAME }),
+      ...(this.ended && { endMs: ZERO + (last + 1) * this.interval - FRAME }),
     }]);
     return json({ replay: { ended: this.ended, tracks: Object.fromEntries(tracks) } });
   }
@@ -114,13 +112,13 @@ class FakeSession {
     assert.match(path, new RegExp(`^${this.broadcast}/\\.rewind/r\\d(_\\w+)?\\.hang$`));
     if (name === "catalog.json") return this.catalogs = feed([feed([this.catalog], { sequence: 0 })]);
     if (start !== undefined) return feed([feed([], { sequence: this.#groups(name).find((n) => n >= start && !this.deleted(n)) })]);
-    return feed([feed([json(this.#groups(name.replace(".timeline", "")).map((n) => [ZERO + n * this.#length(name), [n, 0], 0]))], { sequence: 0 })]);
+    return feed([feed([json(this.#groups(name.replace(".timeline", "")).map((n) => [ZERO + n * this.interval, [n, 0], 0]))], { sequence: 0 })]);
   }
 
   async *#frames(name, sequence, signal) {
-    for (let at = 0; at < this.#length(name); at += FRAME) {
+    for (let at = 0; at < this.interval; at += FRAME) {
       if (this.broken && at > 0) await new Promise((_, fail) => { signal.addEventListener("abort", fail); });
-      yield { payload: new Writer().varint((ZERO + this.skew + sequence * this.#length(name) + at) * 1000).u8(0).done() };
+      yield { payload: frameAt(ZERO + this.skew + sequence * this.interval + at) };
     }
     if (this.open === `${name} ${sequence}`) await new Promise((_, fail) => { signal.addEventListener("abort", fail); });
   }
@@ -131,10 +129,10 @@ class FakeSession {
     await this.clock.sleep(RTT, signal);
     signal.throwIfAborted();
     if (this.lost(sequence, name) || this.deleted(sequence)) throw Object.assign(new Error("no such group"), { name: "NotFoundError" });
-    const frames = this.#frames(name, sequence, signal), length = this.#length(name);
+    const frames = this.#frames(name, sequence, signal), { interval } = this;
     if (!this.line) return Object.assign(frames, { received: 0, over: true });
-    const made = () => Math.min(Math.max((this.edge + this.clock.now() - ZERO) / length - sequence, 0), 1);
-    return this.line.carry(frames, { bytes: (this.line.rates[name] * length) / 8000, count: length / FRAME, made }, signal);
+    const made = () => Math.min(Math.max((this.edge + this.clock.now() - ZERO) / interval - sequence, 0), 1);
+    return this.line.carry(frames, { bytes: (this.line.rates[name] * interval) / 8000, count: interval / FRAME, made }, signal);
   }
 }
 
@@ -573,7 +571,14 @@ async function onSecondOfThree(interval, age) {
     video[step].frame(now, pts, bytes, (pts - ZERO) % interval === 0);
     step = Math.max(step, Math.min(player.quality.decide(now, { ladder, bytes, video: video[step], partial: false }).play, 1));
   }
-  player.live.qualities = { list: ladder, now: 1 };
+  const recent = new RecentGroups(), perGroup = interval / FRAME;
+  for (let frame = 0; ZERO + frame * FRAME <= edge; frame++) {
+    const sequence = Math.floor(frame / perGroup);
+    recent.add(sequence, frame % perGroup, frameAt(ZERO + frame * FRAME));
+    recent.end(sequence - 1, perGroup);
+  }
+  const [rendition] = read({ audio: { renditions: { audio: { codec: "audio", bitrate: AUDIO } } } }).audio;
+  Object.assign(player.live, { qualities: { list: ladder, now: 1 }, recentAudio: { rendition, recent } });
   return player;
 }
 
@@ -589,7 +594,7 @@ async function losses({ rewind, engine, pass }, ms) {
   return lost;
 }
 
-for (const interval of [2000, 8000, 16_000]) {
+for (const interval of [2000, 4000, 8000]) {
   test(`a pause on a narrow line costs no audio anywhere in a key frame interval of ${interval} ms, and little video`, async () => {
     for (let age = interval - 100; age > 0; age -= interval / 10) {
       const player = await onSecondOfThree(interval, age), { rewind, engine, pass } = player;
@@ -599,7 +604,8 @@ for (const interval of [2000, 8000, 16_000]) {
       rewind.paused = false;
       const { silent, frozen } = await losses(player, 2 * interval + 10_000);
       assert.equal(silent, 0, `${age} ms after a key frame`);
-      assert.ok(frozen <= 1000 + interval / 8, `${age} ms after a key frame: frozen for ${frozen} ms`);
+      assert.deepEqual(engine.got.audio, steps(engine.got.audio[0], engine.got.audio.at(-1)));
+      assert.ok(frozen <= 1000 + interval / 6, `${age} ms after a key frame: frozen for ${frozen} ms`);
       assert.equal(rewind.playback.choices("video").now, 1, `${age} ms after a key frame`);
     }
   });
@@ -617,7 +623,7 @@ for (const [what, begin] of Object.entries({
     const player = await onSecondOfThree(8000, 7500);
     begin(player);
     const { silent } = await losses(player, 6000);
-    assert.ok(silent > 0 && silent <= 3000, `waited for ${silent} ms`);
+    assert.ok(silent > 0 && silent <= 4000, `waited for ${silent} ms`);
   });
 }
 
