@@ -26,9 +26,9 @@ const PRIORITY = { audio: 200, video: 128 };
 
 /** @typedef {{ rendition: Rendition, sequence: Sequence<any>, reception: Reception, liveness: Liveness,
  *   close: () => void, came: number, link: import("../chooser/link.js").Link | null, resumed: number, held: (() => void)[] | null,
- *   recent: RecentGroups | null }} Playing
+ *   recent: RecentGroups | null, narrow: boolean }} Playing
  *   came: when its last frame did; link: over which, while that subscription lasts; resumed: when a subscription began to bring
- *   what it had missed; held: what a trial has brought, until the engine takes it; recent: only of audio */
+ *   what it had missed; held: what a trial has brought, until the engine takes it; recent: only of audio; narrow: see take */
 
 /** What a receiver asks and tells the player.
  * @typedef {object} Owner
@@ -98,7 +98,7 @@ export class Receiver {
       if (now - resumed >= CATCH_UP && sequence.advance((frame) => this.engine.due(frame)) > 0) reception.missed(now);
     }
     const newest = this.newest("video");
-    this.#leave((p) => p === newest || p === this.#trial || p.rendition.kind !== "video" || this.engine.needs(p.rendition));
+    this.#leave((p) => p === newest || p === this.#trial || p.rendition.kind !== "video" || this.#overlaps(p, newest));
   }
 
   /** @param {"video" | "audio"} kind @param {Rendition} [wanted] none: nothing of the kind
@@ -108,9 +108,11 @@ export class Receiver {
     if (now && wanted && alike(now.rendition, wanted)) return;
     const tried = wanted && this.#trial && alike(this.#trial.rendition, wanted) ? this.#trial : null;
     if (tried) this.#trial = null;
-    this.#leave((p) => p === this.#trial || p.rendition.kind !== kind || (wanted !== undefined && !narrow && engine.needs(p.rendition)));
-    if (!wanted) return;
-    const playing = tried ?? this.#prepare(wanted), { rendition } = playing;
+    const playing = tried ?? (wanted && this.#prepare(wanted));
+    if (playing) playing.narrow = narrow;
+    this.#leave((p) => p === this.#trial || p.rendition.kind !== kind || this.#overlaps(p, playing));
+    if (!playing) return;
+    const { rendition } = playing;
     this.#playing.push(playing);
     this.#owner.begin(kind);
     engine.begin(rendition).then(() => (tried ? this.#release(playing) : this.#subscribe(playing)), (err) => {
@@ -119,12 +121,22 @@ export class Receiver {
     });
   }
 
+  /** Whether a rendition goes on beside the one that replaces it. On a narrow line it does so until that begins to arrive: what
+   * comes before is in the line's queue anyway, and shortens the freeze. @param {Playing} before @param {Playing} [next] */
+  #overlaps(before, next) {
+    if (!next || !this.engine.needs(before.rendition)) return false;
+    return !next.narrow || next.reception.began === Infinity;
+  }
+
   /** @param {Rendition} rendition @returns {Playing} */
   #prepare(rendition) {
     const engine = this.engine, sequence = new Sequence((frame) => engine.put(rendition, frame));
     const liveness = new Liveness((signal) => this.#awaitSource(rendition, sequence.newest, signal));
     const recent = rendition.kind === "audio" ? new RecentGroups() : null;
-    return { rendition, sequence, reception: new Reception(), liveness, recent, close() {}, came: -Infinity, link: null, resumed: -Infinity, held: null };
+    return {
+      rendition, sequence, reception: new Reception(), liveness, recent,
+      close() {}, came: -Infinity, link: null, resumed: -Infinity, held: null, narrow: false,
+    };
   }
 
   /** Resolves with whether the publisher has gone on without a rendition of another broadcast. Our transcoder keeps its source's
