@@ -138,9 +138,9 @@ func TestFinishedRecordingPlaysFromAnywhere(t *testing.T) {
 		}
 		e.audio, e.keyInterval = nil, func() time.Duration { return 9 * time.Second }
 		e.list()
-		e.play(25 * time.Second)
+		e.play(23 * time.Second)
 		live := w.videoURL(s, "cam")
-		synctest.Wait() // the first playlist can end at the newest key frame, and then catches up
+		e.play(2 * time.Second) // the first playlist can end at the newest key frame, and then catches up with spaced parts
 		if p := w.playlist(s, live); p.Length() < 24 {
 			t.Errorf("a live window of %v s has fewer than three key frames", p.Length())
 		}
