@@ -57,30 +57,30 @@ func esds(object byte, specific []byte) []byte {
 
 // parseESDS returns the object type and the decoder's configuration. Like ffmpeg it trusts the length of the latter only.
 func parseESDS(b []byte) (object byte, specific []byte) {
-	f, _, _ := fullBox(b)
-	for len(f.b) > 0 {
-		tag, size := f.uint(1), 0
+	f, _, _ := cmaf.FullBox(b)
+	for len(f.Rest) > 0 {
+		tag, size := f.Uint(1), 0
 		for range 4 {
-			c := int(f.uint(1))
+			c := int(f.Uint(1))
 			if size = size<<7 | c&0x7F; c < 0x80 {
 				break
 			}
 		}
 		switch tag {
 		case tagStream:
-			flags := f.uint(3)
-			f.take(2 * int(flags>>7&1)) // the stream that it depends on
+			flags := f.Uint(3)
+			f.Take(2 * int(flags>>7&1)) // the stream that it depends on
 			if flags&0x40 != 0 {
-				f.take(int(f.uint(1))) // URL
+				f.Take(int(f.Uint(1))) // URL
 			}
-			f.take(2 * int(flags>>5&1)) // the stream with its clock
+			f.Take(2 * int(flags>>5&1)) // the stream with its clock
 		case tagDecoder:
-			object = byte(f.uint(1))
-			f.take(12)
+			object = byte(f.Uint(1))
+			f.Take(12)
 		case tagSpecific:
-			return object, f.take(size)
+			return object, f.Take(size)
 		default:
-			f.take(size)
+			f.Take(size)
 		}
 	}
 	return object, nil

@@ -15,40 +15,6 @@ func boxes(b []byte) iter.Seq2[string, []byte]  { return cmaf.Boxes(b) }
 func child(b []byte, path ...string) []byte     { return cmaf.Child(b, path...) }
 func box(name string, content ...[]byte) []byte { return cmaf.Box(name, content...) }
 
-// fields reads big-endian numbers. Past the end they are 0, and short is set.
-type fields struct {
-	b     []byte
-	short bool
-}
-
-func (f *fields) take(n int) []byte {
-	if n > len(f.b) {
-		f.b, f.short = nil, true
-		return nil
-	}
-	b := f.b[:n]
-	f.b = f.b[n:]
-	return b
-}
-
-func (f *fields) uint(size int) (v uint64) {
-	for _, c := range f.take(size) {
-		v = v<<8 | uint64(c)
-	}
-	return v
-}
-
-func (f *fields) uint32() uint32 { return uint32(f.uint(4)) }
-
-// fullBox starts to read a box with a version and flags. The version decides the size of its times, in bytes.
-func fullBox(b []byte) (f fields, timeSize int, flags uint32) {
-	f.b = b
-	if flags = f.uint32(); flags>>24 == 1 {
-		return f, 8, flags
-	}
-	return f, 4, flags
-}
-
 // toEnd is the size of a box that takes the rest of the input.
 const toEnd = math.MaxInt64
 

@@ -8,6 +8,8 @@ import (
 	"strings"
 
 	"golang.org/x/text/language"
+
+	"github.com/moqmesh/moqmesh/internal/media/cmaf"
 )
 
 // Colour says how samples become light, in the code points of ITU-T H.273. The zero value means that the source does not say.
@@ -143,8 +145,8 @@ func (t *Track) setLanguage(code string) {
 
 // languageOf returns the letters in an mdhd.
 func languageOf(mdhd []byte) string {
-	f, size, _ := fullBox(mdhd)
-	f.take(3*size + 4)
-	v := f.uint(2)
+	f, size, _ := cmaf.FullBox(mdhd)
+	f.Take(3*size + 4)
+	v := f.Uint(2)
 	return string([]byte{0x60 | byte(v>>10&31), 0x60 | byte(v>>5&31), 0x60 | byte(v&31)})
 }

@@ -3,6 +3,8 @@ package media
 import (
 	"math"
 	"time"
+
+	"github.com/moqmesh/moqmesh/internal/media/cmaf"
 )
 
 // edit is what an edit list (ISO/IEC 14496-12, section 8.6.6) shows of a track, in the track's units.
@@ -14,10 +16,10 @@ type edit struct {
 
 func parseEdit(elst []byte, movieScale, trackScale uint32) edit {
 	e := edit{from: math.MinInt64, to: math.MaxInt64}
-	f, size, _ := fullBox(elst)
-	for n := f.uint32(); n > 0 && movieScale > 0 && len(f.b) >= 2*size+4; n-- {
-		duration, start := rescale(int64(f.uint(size)), int64(movieScale), int64(trackScale)), f.uint(size)
-		f.take(4) // rate
+	f, size, _ := cmaf.FullBox(elst)
+	for n := f.Uint32(); n > 0 && movieScale > 0 && len(f.Rest) >= 2*size+4; n-- {
+		duration, start := rescale(int64(f.Uint(size)), int64(movieScale), int64(trackScale)), f.Uint(size)
+		f.Take(4) // rate
 		if empty := start>>(8*size-1) != 0; empty {
 			if e.pieces == 0 {
 				e.shift += duration

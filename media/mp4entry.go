@@ -63,17 +63,17 @@ func parseEntry(name string, b, tkhd []byte, timescale uint32, language string) 
 }
 
 func (e *sampleEntry) parseAudio(name string, b []byte) error {
-	f := fields{b: b}
-	fixed := f.take(audioEntry)
-	if f.short {
+	f := cmaf.Fields{Rest: b}
+	fixed := f.Take(audioEntry)
+	if f.Short {
 		return fmt.Errorf("codec %q: truncated description", name)
 	}
 	configName := map[string]string{"mp4a": "esds", "Opus": "dOps", "fLaC": "dfLa"}[name]
-	config := child(f.b, configName)
+	config := child(f.Rest, configName)
 	if config == nil { // versions 1 and 2 of QuickTime have more fields
-		f.take(map[byte]int{1: 16, 2: 36}[fixed[9]])
-		if config = child(f.b, "wave", configName); config == nil {
-			config = child(f.b, configName)
+		f.Take(map[byte]int{1: 16, 2: 36}[fixed[9]])
+		if config = child(f.Rest, "wave", configName); config == nil {
+			config = child(f.Rest, configName)
 		}
 	}
 	switch {
@@ -96,12 +96,12 @@ func (e *sampleEntry) parseAudio(name string, b []byte) error {
 
 // formatByFrame returns the format of audio whose entry does not say enough.
 func (e *sampleEntry) formatByFrame(frame []byte) (audioFormat, error) {
-	f := fields{b: e.content}
-	f.take(16)
-	channels := int(f.uint(2))
-	f.take(6)
-	rate := int(f.uint(2))
-	f.take(2)
+	f := cmaf.Fields{Rest: e.content}
+	f.Take(16)
+	channels := int(f.Uint(2))
+	f.Take(6)
+	rate := int(f.Uint(2))
+	f.Take(2)
 	switch e.name {
 	case "alaw", "ulaw":
 		if len(frame) <= channels {
@@ -111,7 +111,7 @@ func (e *sampleEntry) formatByFrame(frame []byte) (audioFormat, error) {
 	case "ac-3", "ec-3":
 		a, err := parseDolbyFrame(frame).format()
 		a.samples = nil // a sample has all substreams, and can have several frames of each
-		if dec3 := child(f.b, "dec3"); dec3 != nil {
+		if dec3 := child(f.Rest, "dec3"); dec3 != nil {
 			a.codec, a.entry, a.config = "ec-3", "ec-3", box("dec3", dec3)
 		}
 		return a, err
@@ -188,20 +188,20 @@ func (c VideoCodec) parameterSets(config []byte) (units [][]byte, lengthSize int
 	if len(config) < at+2 {
 		return nil, 0
 	}
-	f := fields{b: config[at+1:]}
+	f := cmaf.Fields{Rest: config[at+1:]}
 	list := func(n uint64) {
-		for ; n > 0 && !f.short; n-- {
-			if u := f.take(int(f.uint(2))); len(u) > 0 {
+		for ; n > 0 && !f.Short; n-- {
+			if u := f.Take(int(f.Uint(2))); len(u) > 0 {
 				units = append(units, u)
 			}
 		}
 	}
 	if c == H264 {
-		list(f.uint(1) & 0x1F)
-		list(f.uint(1))
+		list(f.Uint(1) & 0x1F)
+		list(f.Uint(1))
 	} else {
-		for range f.uint(1) {
-			list(f.uint(3) & 0xFFFF)
+		for range f.Uint(1) {
+			list(f.Uint(3) & 0xFFFF)
 		}
 	}
 	return units, int(config[at]&3) + 1
@@ -225,8 +225,8 @@ func (e *sampleEntry) setVideo(codec codecs.Codec, name string, config []byte) e
 		t.setColour(t.Colour) // in case this box says nothing
 		t.setColour(Colour{colr[5], colr[7], colr[9], colr[10]&0x80 != 0})
 	}
-	pasp := fields{b: child(display, "pasp")}
-	t.setPixelAspect(Ratio{int(pasp.uint32()), int(pasp.uint32())})
+	pasp := cmaf.Fields{Rest: child(display, "pasp")}
+	t.setPixelAspect(Ratio{int(pasp.Uint32()), int(pasp.Uint32())})
 	if t.orient(e.tkhd); e.track == nil || !t.continues(e.track) {
 		e.track = t
 	}

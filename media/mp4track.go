@@ -43,9 +43,9 @@ func parseMovie(moov []byte) (m movie, err error) {
 		if len(m.tracks)+len(m.skipped) == MaxTracks {
 			return m, errTracks
 		}
-		hdlr := fields{b: child(trak, "mdia", "hdlr")}
-		hdlr.take(8)
-		kind, tkhd := string(hdlr.take(4)), child(trak, "tkhd")
+		hdlr := cmaf.Fields{Rest: child(trak, "mdia", "hdlr")}
+		hdlr.Take(8)
+		kind, tkhd := string(hdlr.Take(4)), child(trak, "tkhd")
 		t := &mp4Track{id: afterTimes(tkhd), video: kind == "vide", timescale: afterTimes(child(trak, "mdia", "mdhd")), stbl: child(trak, "mdia", "minf", "stbl")}
 		if kind != "vide" && kind != "soun" {
 			m.data = append(m.data[:min(len(m.data), MaxTracks)], fmt.Sprintf("track %d is of the kind %q", t.id, kind))
@@ -57,8 +57,8 @@ func parseMovie(moov []byte) (m movie, err error) {
 		}
 		t.edit = parseEdit(child(trak, "edts", "elst"), movieScale, t.timescale)
 		for name, trex := range boxes(child(moov, "mvex")) {
-			if f, _, _ := fullBox(trex); name == "trex" && f.uint32() == t.id {
-				t.fragments.Defaults = cmaf.Defaults{Description: f.uint32(), Duration: f.uint32(), Size: f.uint32(), Flags: f.uint32()}
+			if f, _, _ := cmaf.FullBox(trex); name == "trex" && f.Uint32() == t.id {
+				t.fragments.Defaults = cmaf.Defaults{Description: f.Uint32(), Duration: f.Uint32(), Size: f.Uint32(), Flags: f.Uint32()}
 			}
 		}
 		m.tracks = append(m.tracks, t)
@@ -101,9 +101,9 @@ func (t *mp4Track) entry(number uint32) *sampleEntry {
 
 // afterTimes returns the field behind the times of creation and change: the timescale of mvhd and mdhd, the ID of tkhd.
 func afterTimes(b []byte) uint32 {
-	f, size, _ := fullBox(b)
-	f.take(2 * size)
-	return f.uint32()
+	f, size, _ := cmaf.FullBox(b)
+	f.Take(2 * size)
+	return f.Uint32()
 }
 
 // retime applies the edit list to a sample, and corrects what muxers get wrong. An audio packet goes right behind the one before,
@@ -127,13 +127,13 @@ func (t *mp4Track) retime(e *sampleEntry, s *Sample) {
 
 // runs reads a table of counts and values.
 type runs struct {
-	fields
+	cmaf.Fields
 	left, value uint32
 }
 
 func (r *runs) next() uint32 {
-	for r.left == 0 && len(r.b) > 0 {
-		r.left, r.value = r.uint32(), r.uint32()
+	for r.left == 0 && len(r.Rest) > 0 {
+		r.left, r.value = r.Uint32(), r.Uint32()
 	}
 	r.left--
 	return r.value
@@ -143,7 +143,7 @@ func (r *runs) next() uint32 {
 type sampleTable struct {
 	*mp4Track
 	durations, compositions  runs
-	keys, chunkRuns, offsets fields
+	keys, chunkRuns, offsets cmaf.Fields
 	offsetSize               int
 	sizes                    bitFields
 	sizeBits                 int
@@ -159,27 +159,27 @@ type sampleTable struct {
 }
 
 func newSampleTable(t *mp4Track) *sampleTable {
-	entries := func(name string) fields {
-		f := fields{b: child(t.stbl, name)}
-		f.take(8) // version, flags and count
+	entries := func(name string) cmaf.Fields {
+		f := cmaf.Fields{Rest: child(t.stbl, name)}
+		f.Take(8) // version, flags and count
 		return f
 	}
 	s := &sampleTable{
-		mp4Track: t, durations: runs{fields: entries("stts")}, compositions: runs{fields: entries("ctts")},
+		mp4Track: t, durations: runs{Fields: entries("stts")}, compositions: runs{Fields: entries("ctts")},
 		keys: entries("stss"), chunkRuns: entries("stsc"), offsets: entries("stco"), offsetSize: 4, sizeBits: 32,
 	}
-	if s.offsets.short {
+	if s.offsets.Short {
 		s.offsets, s.offsetSize = entries("co64"), 8
 	}
-	s.allKeys = len(s.keys.b) == 0
-	sizes, _, _ := fullBox(child(t.stbl, "stsz"))
-	if s.size = sizes.uint32(); sizes.short {
-		sizes, _, _ = fullBox(child(t.stbl, "stz2"))
-		s.sizeBits = int(min(sizes.uint32()&0xFF, 32))
+	s.allKeys = len(s.keys.Rest) == 0
+	sizes, _, _ := cmaf.FullBox(child(t.stbl, "stsz"))
+	if s.size = sizes.Uint32(); sizes.Short {
+		sizes, _, _ = cmaf.FullBox(child(t.stbl, "stz2"))
+		s.sizeBits = int(min(sizes.Uint32()&0xFF, 32))
 	}
-	s.count = sizes.uint32()
-	s.sizes.b = sizes.b
-	s.nextKey, s.nextRun = s.keys.uint32(), s.chunkRuns.uint32()
+	s.count = sizes.Uint32()
+	s.sizes.b = sizes.Rest
+	s.nextKey, s.nextRun = s.keys.Uint32(), s.chunkRuns.Uint32()
 	return s
 }
 
@@ -187,7 +187,7 @@ func newSampleTable(t *mp4Track) *sampleTable {
 func (t *sampleTable) timing() Sample {
 	s := Sample{DTS: t.at, PTS: t.at + int64(int32(t.compositions.next())), Duration: t.durations.next(), Key: t.allKeys}
 	if t.number++; t.number == t.nextKey {
-		s.Key, t.nextKey = true, t.keys.uint32()
+		s.Key, t.nextKey = true, t.keys.Uint32()
 	}
 	t.at += int64(s.Duration)
 	return s
@@ -197,17 +197,17 @@ var errTables = errors.New("the sample tables contradict each other")
 
 // next returns the next sample, whose payload it gets from read.
 func (t *sampleTable) next(read func(offset, size int64) ([]byte, error)) (s Sample, err error) {
-	for t.leftInChunk == 0 && !t.offsets.short {
+	for t.leftInChunk == 0 && !t.offsets.Short {
 		if t.chunk++; t.chunk == t.nextRun {
-			t.perChunk, t.description, t.nextRun = t.chunkRuns.uint32(), t.chunkRuns.uint32(), t.chunkRuns.uint32()
+			t.perChunk, t.description, t.nextRun = t.chunkRuns.Uint32(), t.chunkRuns.Uint32(), t.chunkRuns.Uint32()
 		}
-		t.offset, t.leftInChunk = int64(t.offsets.uint(t.offsetSize)), t.perChunk
+		t.offset, t.leftInChunk = int64(t.offsets.Uint(t.offsetSize)), t.perChunk
 	}
 	size := int64(t.size)
 	if size == 0 {
 		size = int64(t.sizes.uint(t.sizeBits))
 	}
-	if t.offsets.short || t.sizes.short {
+	if t.offsets.Short || t.sizes.short {
 		return s, errTables
 	}
 	s = t.timing()

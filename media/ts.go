@@ -9,6 +9,8 @@ import (
 	"slices"
 
 	"github.com/bluenviron/mediacommon/v2/pkg/formats/mpegts"
+
+	"github.com/moqmesh/moqmesh/internal/media/cmaf"
 )
 
 const (
@@ -131,16 +133,16 @@ func (r *tsReader) end(reason error) error {
 func (r *tsReader) packet(p []byte) error {
 	const nullPID = 0x1FFF
 	pid, start := uint16(p[1]&0x1F)<<8|uint16(p[2]), p[1]&0x40 != 0
-	f := fields{b: p[4:]}
+	f := cmaf.Fields{Rest: p[4:]}
 	var adaptation []byte
 	if p[3]&0x20 != 0 {
-		adaptation = f.take(int(f.uint(1)))
+		adaptation = f.Take(int(f.Uint(1)))
 	}
-	if p[1]&0x80 != 0 || p[3]&0x10 == 0 || f.short || pid == nullPID { // damaged, which the next one shows, or no payload
+	if p[1]&0x80 != 0 || p[3]&0x10 == 0 || f.Short || pid == nullPID { // damaged, which the next one shows, or no payload
 		return nil
 	}
 	if pid == 0 || slices.ContainsFunc(r.programs, func(p *tsProgram) bool { return p.pid == pid }) {
-		return r.tables(pid, start, f.b)
+		return r.tables(pid, start, f.Rest)
 	}
 	if r.live == nil {
 		if len(r.early) >= maxEarly {
@@ -153,7 +155,7 @@ func (r *tsReader) packet(p []byte) error {
 		if s.pid != pid {
 			continue
 		}
-		repeated, lost := s.follow(p, adaptation, f.b)
+		repeated, lost := s.follow(p, adaptation, f.Rest)
 		if repeated {
 			return nil
 		}
@@ -162,13 +164,13 @@ func (r *tsReader) packet(p []byte) error {
 			s.out.absent = true
 			return nil
 		}
-		err := s.payload(start, lost, f.b)
+		err := s.payload(start, lost, f.Rest)
 		s.padded = p[3]&0x20 != 0 && (len(adaptation) == 0 || adaptation[0] == 0 || adaptation[len(adaptation)-1] == 0xFF)
 		return err
 	}
 	for _, s := range r.eventStreams {
 		if s.pid == pid {
-			s.packet(p, adaptation, f.b)
+			s.packet(p, adaptation, f.Rest)
 		}
 	}
 	return nil

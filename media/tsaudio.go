@@ -6,6 +6,7 @@ import (
 	"fmt"
 	"slices"
 
+	"github.com/moqmesh/moqmesh/internal/media/cmaf"
 	"github.com/moqmesh/moqmesh/internal/transcoded"
 )
 
@@ -35,19 +36,19 @@ func (c tsCodec) frameSize(b []byte) (size, header int) {
 		}
 		return size, header
 	case tsOpus: // the control header of ETSI's draft on Opus in MPEG-TS, section 6.2
-		f := fields{b: b}
-		flags := f.uint(2)
+		f := cmaf.Fields{Rest: b}
+		flags := f.Uint(2)
 		if flags&0xFFE0 != 0x7FE0 {
 			return 0, 0
 		}
 		for n := 0xFF; n == 0xFF && size < 1<<16; size += n {
-			n = int(f.uint(1))
+			n = int(f.Uint(1))
 		}
-		f.take(2 * int(flags>>4&1+flags>>3&1)) // trims
+		f.Take(2 * int(flags>>4&1+flags>>3&1)) // trims
 		if flags&4 != 0 {
-			f.take(int(f.uint(1)))
+			f.Take(int(f.Uint(1)))
 		}
-		if header = len(b) - len(f.b); f.short {
+		if header = len(b) - len(f.Rest); f.Short {
 			header++
 		}
 		return header + size, header

@@ -6,6 +6,7 @@ import (
 	"slices"
 	"time"
 
+	"github.com/moqmesh/moqmesh/internal/media/cmaf"
 	"github.com/moqmesh/moqmesh/internal/media/events"
 	"github.com/moqmesh/moqmesh/internal/media/id3"
 	"github.com/moqmesh/moqmesh/internal/media/scte35"
@@ -144,7 +145,7 @@ func (s *tsEventStream) addToPES(payload []byte) {
 	}
 	stamp := sourceEvent{timed: b[7]&0x80 != 0 && header >= fixed+5}
 	if stamp.timed {
-		stamp.time = pesTimestamp(&fields{b: b[fixed:]})
+		stamp.time = pesTimestamp(&cmaf.Fields{Rest: b[fixed:]})
 	}
 	s.tags(stamp, b[header:size])
 }

@@ -5,6 +5,8 @@ import (
 	"errors"
 	"fmt"
 	"slices"
+
+	"github.com/moqmesh/moqmesh/internal/media/cmaf"
 )
 
 // tsStream is an elementary stream as it is read. ISO/IEC 13818-1 ties neither frames nor timestamps to PES packets, so their
@@ -116,12 +118,12 @@ func (s *tsStream) readHeader(b []byte) (rest []byte, err error) {
 	case len(h) < fixed+int(h[8]):
 		return nil, nil
 	}
-	f := fields{b: h[fixed:][:h[8]]}
+	f := cmaf.Fields{Rest: h[fixed:][:h[8]]}
 	timestamp := func() int64 { return s.r.clock.unwrap(pesTimestamp(&f)) }
-	m := tsMark{offset: len(s.data), stamped: h[7]&0x80 != 0 && len(f.b) >= 5}
+	m := tsMark{offset: len(s.data), stamped: h[7]&0x80 != 0 && len(f.Rest) >= 5}
 	if m.stamped {
 		m.pts = timestamp()
-		if m.dts = m.pts; h[7]&0x40 != 0 && len(f.b) >= 5 {
+		if m.dts = m.pts; h[7]&0x40 != 0 && len(f.Rest) >= 5 {
 			m.dts = timestamp()
 		}
 		err = s.advance(m.dts)
@@ -132,8 +134,8 @@ func (s *tsStream) readHeader(b []byte) (rest []byte, err error) {
 }
 
 // pesTimestamp reads a PTS or DTS: three parts, each followed by a marker bit.
-func pesTimestamp(f *fields) int64 {
-	v := f.uint(5)
+func pesTimestamp(f *cmaf.Fields) int64 {
+	v := f.Uint(5)
 	return int64(v>>33&7<<30 | v>>17&0x7FFF<<15 | v>>1&0x7FFF)
 }
 

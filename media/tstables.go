@@ -6,6 +6,7 @@ import (
 	"slices"
 	"strings"
 
+	"github.com/moqmesh/moqmesh/internal/media/cmaf"
 	"github.com/moqmesh/moqmesh/internal/media/scte35"
 )
 
@@ -62,9 +63,9 @@ type section []byte
 // add returns the sections that are complete.
 func (s *section) add(start bool, payload []byte) (tables [][]byte) {
 	if start {
-		f := fields{b: payload}
-		tables = s.add(false, f.take(int(f.uint(1)))) // the pointer field: the end of the one before
-		*s = append(section{}, f.b...)
+		f := cmaf.Fields{Rest: payload}
+		tables = s.add(false, f.Take(int(f.Uint(1)))) // the pointer field: the end of the one before
+		*s = append(section{}, f.Rest...)
 	} else if *s != nil {
 		*s = append(*s, payload...)
 	}
@@ -115,15 +116,15 @@ func (r *tsReader) association(table []byte) {
 	if alone := table[7] == 0; alone || table[5] != r.version {
 		r.programs, r.version = nil, table[5]
 	}
-	for f := (fields{b: table[8:]}); len(f.b) >= 4 && len(r.programs) < maxPrograms; {
-		p := &tsProgram{number: int(f.uint(2))}
+	for f := (cmaf.Fields{Rest: table[8:]}); len(f.Rest) >= 4 && len(r.programs) < maxPrograms; {
+		p := &tsProgram{number: int(f.Uint(2))}
 		same := func(other *tsProgram) bool { return other.number == p.number }
 		if i := slices.IndexFunc(before, same); i >= 0 {
 			p = before[i]
 		} else if r.chosen != nil && same(r.chosen) {
 			p = r.chosen
 		}
-		if p.pid = uint16(f.uint(2) & 0x1FFF); p.number != 0 && !slices.ContainsFunc(r.programs, same) { // 0 is the network's table
+		if p.pid = uint16(f.Uint(2) & 0x1FFF); p.number != 0 && !slices.ContainsFunc(r.programs, same) { // 0 is the network's table
 			r.programs = append(r.programs, p)
 		}
 	}
@@ -231,12 +232,12 @@ var (
 )
 
 func parseProgramMap(table []byte) (entries []tsEntry) {
-	f := fields{b: table}
-	f.take(10)
-	program := f.take(int(f.uint(2) & 0xFFF))
-	for len(f.b) >= 5 {
-		kind, pid := byte(f.uint(1)), uint16(f.uint(2)&0x1FFF)
-		descriptors := f.take(int(f.uint(2) & 0xFFF))
+	f := cmaf.Fields{Rest: table}
+	f.Take(10)
+	program := f.Take(int(f.Uint(2) & 0xFFF))
+	for len(f.Rest) >= 5 {
+		kind, pid := byte(f.Uint(1)), uint16(f.Uint(2)&0x1FFF)
+		descriptors := f.Take(int(f.Uint(2) & 0xFFF))
 		e := describeStream(kind, descriptors)
 		if e.codec == 0 && !e.media {
 			e.data = describeData(kind, program, descriptors)
@@ -270,8 +271,8 @@ func describeData(kind byte, program, descriptors []byte) tsData {
 
 // hasDescriptor reports whether a descriptor with a tag contains some text.
 func hasDescriptor(descriptors []byte, tag byte, text string) bool {
-	for f := (fields{b: descriptors}); len(f.b) > 0; {
-		if found, d := byte(f.uint(1)), f.take(int(f.uint(1))); found == tag && strings.Contains(string(d), text) {
+	for f := (cmaf.Fields{Rest: descriptors}); len(f.Rest) > 0; {
+		if found, d := byte(f.Uint(1)), f.Take(int(f.Uint(1))); found == tag && strings.Contains(string(d), text) {
 			return true
 		}
 	}
@@ -281,8 +282,8 @@ func hasDescriptor(descriptors []byte, tag byte, text string) bool {
 // streamLanguage reads an ISO_639_language_descriptor (section 2.6.18).
 func streamLanguage(descriptors []byte) string {
 	const iso639 = 0x0A
-	for f := (fields{b: descriptors}); len(f.b) > 0; {
-		if tag, d := f.uint(1), f.take(int(f.uint(1))); tag == iso639 && len(d) >= 3 {
+	for f := (cmaf.Fields{Rest: descriptors}); len(f.Rest) > 0; {
+		if tag, d := f.Uint(1), f.Take(int(f.Uint(1))); tag == iso639 && len(d) >= 3 {
 			return string(d[:3])
 		}
 	}
@@ -299,8 +300,8 @@ func describeStream(kind byte, descriptors []byte) tsEntry {
 		return tsEntry{name: name, media: true, video: slices.Contains(tsVideoTypes, kind)}
 	}
 	e := tsEntry{name: fmt.Sprintf("data of stream type %#02x", kind)}
-	for f := (fields{b: descriptors}); len(f.b) > 0; {
-		tag, d := byte(f.uint(1)), f.take(int(f.uint(1)))
+	for f := (cmaf.Fields{Rest: descriptors}); len(f.Rest) > 0; {
+		tag, d := byte(f.Uint(1)), f.Take(int(f.Uint(1)))
 		key := string(append([]byte{tag}, d[:min(len(d), map[byte]int{registration: 4, extension: 1}[tag])]...))
 		switch {
 		case key == "\x05Opus" && kind == private:

@@ -12,6 +12,8 @@ import (
 	"github.com/bluenviron/mediacommon/v2/pkg/codecs/h265"
 	"github.com/bluenviron/mediacommon/v2/pkg/codecs/vp9"
 	"github.com/bluenviron/mediacommon/v2/pkg/formats/mp4/codecs"
+
+	"github.com/moqmesh/moqmesh/internal/media/cmaf"
 )
 
 // VideoCodec is the codec of a [Stream].
@@ -53,11 +55,11 @@ func (c VideoCodec) splitSized(frame []byte, lengthSize int) (units [][]byte, er
 	case lengthSize < 1 || lengthSize > 4:
 		return nil, fmt.Errorf("NAL lengths of %d bytes", lengthSize)
 	}
-	f := fields{b: frame}
-	for len(f.b) >= lengthSize && len(units) <= maxUnits {
-		units = appendUnits(units, f.take(int(min(f.uint(lengthSize), MaxFrame+1))))
+	f := cmaf.Fields{Rest: frame}
+	for len(f.Rest) >= lengthSize && len(units) <= maxUnits {
+		units = appendUnits(units, f.Take(int(min(f.Uint(lengthSize), MaxFrame+1))))
 	}
-	if f.short || len(units) <= maxUnits && len(bytes.Trim(f.b, "\x00")) > 0 {
+	if f.Short || len(units) <= maxUnits && len(bytes.Trim(f.Rest, "\x00")) > 0 {
 		if !bytes.HasPrefix(bytes.TrimPrefix(frame, []byte{0}), startCode) && !bytes.HasPrefix(frame, startCode) {
 			return nil, errors.New("a NAL unit is longer than its frame")
 		}

@@ -30,53 +30,53 @@ func (i *Init) Size() (width, height int) { return EntrySize(i.Entry) }
 
 // EntrySize returns the width and height in a visual sample entry, which is a whole box.
 func EntrySize(entry []byte) (width, height int) {
-	f := fields{b: entry}
-	f.uint(32)
-	return int(f.uint(2)), int(f.uint(2))
+	f := Fields{Rest: entry}
+	f.Uint(32)
+	return int(f.Uint(2)), int(f.Uint(2))
 }
 
 // Audio returns the sample rate and the channels as the sample entry of audio has them. A codec's own configuration overrides both.
 func (i *Init) Audio() (rate, channels int) {
-	f := fields{b: i.Entry}
-	f.uint(24)
-	channels = int(f.uint(2))
-	f.uint(6)
-	return int(f.uint(2)), channels
+	f := Fields{Rest: i.Entry}
+	f.Uint(24)
+	channels = int(f.Uint(2))
+	f.Uint(6)
+	return int(f.Uint(2)), channels
 }
 
 // ESDS returns the object type and the decoder's configuration of an mp4a entry (ISO/IEC 14496-1, section 7.2.6); 0 = it has none.
 func (i *Init) ESDS() (objectType byte, config []byte) {
 	const stream, decoder, specific = 3, 4, 5
-	f, _, _ := fullBox(i.EntryBox("esds"))
+	f, _, _ := FullBox(i.EntryBox("esds"))
 	f.enter(stream)
-	flags := f.uint(3)
+	flags := f.Uint(3)
 	if flags&0x80 != 0 { // the stream that it depends on
-		f.uint(2)
+		f.Uint(2)
 	}
 	if flags&0x40 != 0 { // a URL
-		f.uint(int(f.uint(1)))
+		f.Uint(int(f.Uint(1)))
 	}
 	if flags&0x20 != 0 { // the stream with its clock
-		f.uint(2)
+		f.Uint(2)
 	}
 	f.enter(decoder)
-	objectType = byte(f.uint(1))
-	f.uint(12)
+	objectType = byte(f.Uint(1))
+	f.Uint(12)
 	f.enter(specific)
-	return objectType, f.b
+	return objectType, f.Rest
 }
 
 // enter narrows f to the content of the next descriptor, or to nothing if that has another tag.
-func (f *fields) enter(tag uint64) {
-	found, size := f.uint(1), 0
+func (f *Fields) enter(tag uint64) {
+	found, size := f.Uint(1), 0
 	for range 4 {
-		c := int(f.uint(1))
+		c := int(f.Uint(1))
 		if size = size<<7 | c&0x7f; c < 0x80 {
 			break
 		}
 	}
-	if f.b = f.b[:min(size, len(f.b))]; found != tag {
-		f.b = nil
+	if f.Rest = f.Rest[:min(size, len(f.Rest))]; found != tag {
+		f.Rest = nil
 	}
 }
 
@@ -95,13 +95,13 @@ func (i *Init) transfer() int {
 
 // languageOf reads the elng of a track, or else the three letters of its mdhd (sections 8.4.6 and 8.4.2).
 func languageOf(mdia []byte) string {
-	f, _, _ := fullBox(Child(mdia, "elng"))
-	if tag := LanguageTag(string(bytes.TrimRight(f.b, "\x00"))); tag != "" {
+	f, _, _ := FullBox(Child(mdia, "elng"))
+	if tag := LanguageTag(string(bytes.TrimRight(f.Rest, "\x00"))); tag != "" {
 		return tag
 	}
-	f, size, _ := fullBox(Child(mdia, "mdhd"))
-	f.uint(3*size + 4)
-	code := f.uint(2)
+	f, size, _ := FullBox(Child(mdia, "mdhd"))
+	f.Uint(3*size + 4)
+	code := f.Uint(2)
 	return LanguageTag(string([]byte{byte(code>>10&31) + 0x60, byte(code>>5&31) + 0x60, byte(code&31) + 0x60}))
 }
 

@@ -70,13 +70,13 @@ func ParseFragment(moof []byte, offset int64, data *MediaData, tracks []*Track, 
 		if name != "traf" {
 			continue
 		}
-		f, _, flags := fullBox(Child(traf, "tfhd"))
-		id, t := f.uint32(), &Track{}
+		f, _, flags := FullBox(Child(traf, "tfhd"))
+		id, t := f.Uint32(), &Track{}
 		if p.track = slices.IndexFunc(tracks, func(t *Track) bool { return t.ID == id }); p.track >= 0 {
 			t = tracks[p.track]
 		}
 		if flags&tfhdBaseOffset != 0 {
-			p.offset = int64(f.uint(8))
+			p.offset = int64(f.Uint(8))
 		} else if flags&tfhdBaseIsMoof != 0 {
 			p.offset = offset
 		}
@@ -84,11 +84,11 @@ func ParseFragment(moof []byte, offset int64, data *MediaData, tracks []*Track, 
 			f.optional(flags&tfhdDescription, t.Defaults.Description),
 			f.optional(flags&tfhdDuration, t.Defaults.Duration), f.optional(flags&tfhdSize, t.Defaults.Size), f.optional(flags&tfhdFlags, t.Defaults.Flags),
 		}
-		if f.short {
+		if f.Short {
 			return errors.New("truncated tfhd box")
 		}
-		if f, size, _ := fullBox(Child(traf, "tfdt")); !f.short {
-			t.DTS = int64(f.uint(size))
+		if f, size, _ := FullBox(Child(traf, "tfdt")); !f.Short {
+			t.DTS = int64(f.Uint(size))
 		}
 		base := p.offset
 		for name, trun := range Boxes(traf) {
@@ -105,16 +105,16 @@ func ParseFragment(moof []byte, offset int64, data *MediaData, tracks []*Track, 
 
 // run reads a trun.
 func (p *fragmentParser) run(trun []byte, base int64, t *Track, defaults Defaults) error {
-	f, _, flags := fullBox(trun)
-	count := f.uint32()
+	f, _, flags := FullBox(trun)
+	count := f.Uint32()
 	if p.data.count += int64(count); p.data.count > MaxSamples {
 		return fmt.Errorf("a fragment of %d samples, limit %d", p.data.count, MaxSamples)
 	}
 	if flags&trunOffset != 0 {
-		p.offset = base + int64(int32(f.uint32()))
+		p.offset = base + int64(int32(f.Uint32()))
 	}
 	sampleFlags := f.optional(flags&trunFirstFlags, defaults.Flags)
-	if flags&(trunDuration|trunSize|trunFlags|trunComposition) == 0 && (p.track < 0 || defaults.Size == 0) && !f.short {
+	if flags&(trunDuration|trunSize|trunFlags|trunComposition) == 0 && (p.track < 0 || defaults.Size == 0) && !f.Short {
 		// Nothing is read or yielded, so the size of the input would not bound a loop.
 		p.offset += int64(count) * int64(defaults.Size)
 		t.DTS += int64(count) * int64(defaults.Duration)
@@ -125,7 +125,7 @@ func (p *fragmentParser) run(trun []byte, base int64, t *Track, defaults Default
 		size := int64(f.optional(flags&trunSize, defaults.Size))
 		s.Key = f.optional(flags&trunFlags, sampleFlags)&sampleNonSync == 0
 		s.PTS = s.DTS + int64(int32(f.optional(flags&trunComposition, 0)))
-		if f.short {
+		if f.Short {
 			return errors.New("truncated trun box")
 		}
 		if p.track >= 0 && size > 0 {

@@ -40,8 +40,8 @@ func ParseInit(b []byte) (*Init, error) {
 	}
 	init.Language, init.Transfer = languageOf(Child(trak, "mdia")), init.transfer()
 	for name, trex := range Boxes(Child(moov, "mvex")) {
-		if f, _, _ := fullBox(trex); name == "trex" && f.uint32() == init.ID {
-			init.defaults = Defaults{f.uint32(), f.uint32(), f.uint32(), f.uint32()}
+		if f, _, _ := FullBox(trex); name == "trex" && f.Uint32() == init.ID {
+			init.defaults = Defaults{f.Uint32(), f.Uint32(), f.Uint32(), f.Uint32()}
 		}
 	}
 	return init, nil
@@ -57,15 +57,15 @@ func (i *Init) Header() TrackHeader {
 // PlacementOf reads the content of a tkhd. One that is too short places its track upright.
 func PlacementOf(tkhd []byte) (p Placement) {
 	const idAndReserved = 16
-	f, size, _ := fullBox(tkhd)
-	f.uint(3*size + idAndReserved) // with its two times and its duration
-	p.Layer, p.AlternateGroup, p.Volume = uint16(f.uint(2)), uint16(f.uint(2)), uint16(f.uint(2))
-	f.uint(2)
+	f, size, _ := FullBox(tkhd)
+	f.Uint(3*size + idAndReserved) // with its two times and its duration
+	p.Layer, p.AlternateGroup, p.Volume = uint16(f.Uint(2)), uint16(f.Uint(2)), uint16(f.Uint(2))
+	f.Uint(2)
 	for i := range p.Matrix {
-		p.Matrix[i] = f.uint32()
+		p.Matrix[i] = f.Uint32()
 	}
-	p.Width, p.Height = f.uint32(), f.uint32()
-	if f.short {
+	p.Width, p.Height = f.Uint32(), f.Uint32()
+	if f.Short {
 		return Placement{Matrix: identity}
 	}
 	return p
@@ -73,9 +73,9 @@ func PlacementOf(tkhd []byte) (p Placement) {
 
 // afterTimes returns the field that follows the times of creation and change: the timescale of an mdhd, the ID of a tkhd.
 func afterTimes(b []byte) uint32 {
-	f, size, _ := fullBox(b)
-	f.uint(2 * size)
-	return f.uint32()
+	f, size, _ := FullBox(b)
+	f.Uint(2 * size)
+	return f.Uint32()
 }
 
 // end returns the offset in b at which content ends, which Boxes has yielded for b.
