@@ -54,7 +54,7 @@ func (s recordingAPI) clip(ctx context.Context, in *clipRequest) (*oneClip, erro
 type clipSource struct {
 	scope, stream, broadcast string
 	timeline                 string // the archive's id of it; "" = the source is the run
-	run                      string // of a timeline, one by which an HLS server finds it
+	run                      string
 	archives                 []string
 	growing                  bool
 	end                      position.Position // of a source that is growing: a date, or an offset from its start
@@ -110,7 +110,7 @@ func (s recordingAPI) issueClip(ctx context.Context, source clipSource, body *cl
 	}
 	query, playlist := url.Values{"run": {source.run}, "jwt": {jwt}}, source.run
 	if source.timeline != "" {
-		query, playlist = url.Values{"timeline": {source.timeline}, "jwt": {jwt}}, source.run+"~"
+		query, playlist = url.Values{"timeline": {source.timeline}, "jwt": {jwt}}, "~"+source.timeline
 	}
 	for name, value := range map[string]string{"from": asked.From, "to": asked.To} {
 		if value != "" {

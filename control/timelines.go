@@ -65,11 +65,14 @@ func (s recordingAPI) timelineClip(ctx context.Context, in *timelineClipRequest)
 	about(ctx, "timelines", in.ID)
 	source := clipSource{scope: scope, stream: t.Stream, broadcast: t.Broadcast, end: atDate(now()), growing: t.State != apitypes.TimelineEnded}
 	chosen := s.reachable(copies)
-	// The date of the last frame would not do: an ingest may send that frame only when it has given up on its encoder.
+	// The date of the last frame would not do: an ingest of 0.4.0 may send that frame only when it has given up on its encoder.
 	if t.State == apitypes.TimelineWaiting {
 		source.end = position.Position{Set: true, Offset: chosen.End()}
 	}
-	source.archives, source.timeline, source.run = []string{chosen[0].Archive}, chosen[0].Name, chosen.LastRun()
+	source.archives, source.timeline = []string{chosen[0].Archive}, chosen[0].Name
+	if source.timeline == "" { // an archive of 0.4.0 reports each run by itself
+		source.run = chosen.LastRun()
+	}
 	body := cmp.Or(in.Body, new(clipBody))
 	if body.From == "" && slices.ContainsFunc(chosen, func(p shows.Part) bool { return p.Shared }) {
 		body.From = "0" // a token with a range gets no HLS, which serves whole runs, and so a part of the other show

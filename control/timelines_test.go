@@ -80,7 +80,7 @@ func TestClipsOfTimelines(t *testing.T) {
 	i.reportService("hls", hlsServer)
 	for body, want := range map[string]bool{"": true, `{"to":"5"}`: false} {
 		playlist := read[apitypes.Clip](i.call("POST", "/v1/timelines/"+ended+"/clip", key, body).want(200)).HLS
-		if strings.HasSuffix(playlist, "/cam/.rewind/ended-standby~/index.m3u8") != want || !want && playlist != "" {
+		if strings.HasSuffix(playlist, "/cam/.rewind/~ended/index.m3u8") != want || !want && playlist != "" {
 			t.Errorf("the playlist for %q is %q", body, playlist)
 		}
 	}

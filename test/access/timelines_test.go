@@ -89,7 +89,8 @@ func (w *world) tryTimelineLink(owner *account, own *show, id string, runs []str
 	}
 	for _, other := range w.links {
 		if o, err := url.Parse(other.URL); err == nil && other != l && o.Query().Has("timeline") && o.Query().Get("timeline") != u.Query().Get("timeline") {
-			if get(fmt.Sprint(w.archive, o.Path, "?to=1&timeline=", o.Query().Get("timeline")), jwt) != "" {
+			playlist := fmt.Sprint(w.hls, strings.TrimPrefix(o.Path, "/clip"), "/.rewind/~", o.Query().Get("timeline"), "/index.m3u8")
+			if get(fmt.Sprint(w.archive, o.Path, "?to=1&timeline=", o.Query().Get("timeline")), jwt)+get(playlist, jwt) != "" {
 				w.t.Fatalf("LEAK: the link to a timeline of %s opens another of %s", own.path(), o.Path)
 			}
 		}
@@ -143,6 +144,17 @@ func TestTimelinesKeepToTheirOwner(t *testing.T) {
 	w.fleet.Archive.Set(testfleet.Settings{"linger": "0s"}) // the HLS server has to have the runs opened, with the link's token
 	w.fleet.Start(t, w.fleet.Archive)
 	w.expectPlaylist(w.links[all[0].ID].HLS, runs[all[0].ID])
+	var kept []string
+	for _, r := range w.listedAtAPI(a) {
+		if a.shows[1].runs[r.Run] {
+			w.order("delete", r.ID)
+		} else {
+			kept = append(kept, r.Run)
+		}
+	}
+	a.erase(func(s *show) bool { return s == a.shows[1] })
+	w.check()
+	w.expectPlaylist(w.links[all[0].ID].HLS, kept) // the link outlasts the run that was the last
 	w.remove(first)
 	w.create(a, "show", false, true)
 	w.completeHandovers()

@@ -138,15 +138,15 @@ func describe(run *store.Run) apitypes.Recording {
 	return entry
 }
 
-// open has a run announced at the relays, or all runs of the newest timeline.
+// open has a run announced at the relays, or all runs of a timeline, by default the newest.
 func (s *Server) open(w http.ResponseWriter, r *http.Request) {
 	broadcast, grant, within, ok := s.authoriseOpen(w, r)
 	if !ok {
 		return
 	}
-	id := r.URL.Query().Get("run")
+	id, named := r.URL.Query().Get("run"), r.URL.Query().Get("timeline")
 	runs := slices.DeleteFunc(s.readable(grant, broadcast), func(run *store.Run) bool {
-		return id != "" && run.ID != id || within != "" && run.TimelineID() != within
+		return id != "" && run.ID != id || named != "" && run.TimelineID() != named || within != "" && run.TimelineID() != within
 	})
 	run := cmp.Or(store.Newest(slices.DeleteFunc(slices.Clone(runs), s.withheld)), store.Newest(runs))
 	if run == nil {

@@ -32,6 +32,7 @@ const (
 //	[/t/TOKEN]/NAME/thumbnail.jpg
 //	[/t/TOKEN]/NAME/RUN/RENDITION/FILE
 //	[/t/TOKEN]/NAME/.rewind[/RUN[~]]/index.m3u8  recorded; with ~, the timeline that has the run
+//	[/t/TOKEN]/NAME/.rewind/~ID/index.m3u8       the timeline with that ID
 //	[/t/TOKEN]/NAME/.rewind/RUN[~EDITION]/RENDITION/FILE
 type Request struct {
 	Token     string // "" = none in the path
@@ -51,8 +52,12 @@ type Request struct {
 	Edition  int  // of that timeline, or else of the run
 	Finished bool // it is for a playlist of the type VOD
 
-	Within string // the ID of the only timeline that its token opens; "" = the token is of another kind
+	TimelineID string // names the timeline instead of Run; "" = the URL has none
+	Within     string // the ID of the only timeline that its token opens; "" = the token is of another kind
 }
+
+// NamesRecording reports whether the request is for a certain recorded run or timeline, rather than the newest.
+func (q Request) NamesRecording() bool { return q.Recorded && (q.Run != "" || q.TimelineID != "") }
 
 // IsToken reports whether a text has the form of a JWT. That tells the prefix /t/TOKEN from a broadcast whose name begins with t.
 func IsToken(s string) bool { return strings.HasPrefix(s, "ey") && strings.Count(s, ".") == 2 }
@@ -74,9 +79,8 @@ func ParseRequest(path string) (q Request, ok bool) {
 		if !q.parseEdition() || !replay.ValidRun(q.Run) || !replay.ValidRun(q.Rendition) {
 			return q, false
 		}
-	} else if before, last := cutLast(path); strings.HasSuffix(before, "/"+replay.Segment) && replay.ValidRun(strings.TrimSuffix(last, "~")) {
+	} else if before, last := cutLast(path); strings.HasSuffix(before, "/"+replay.Segment) && q.parseRecording(last) {
 		path = before
-		q.Run, q.Timeline = strings.CutSuffix(last, "~")
 	}
 	path, q.Recorded = strings.CutSuffix(path, "/"+replay.Segment)
 	if !q.Recorded && (q.Timeline || q.Kind == MediaPlaylistFile && q.File != PlaylistName(false, 0)) {
@@ -97,6 +101,19 @@ func ParseRequest(path string) (q Request, ok bool) {
 func cutLast(path string) (before, last string) {
 	i := strings.LastIndexByte(path, '/')
 	return path[:max(i, 0)], path[i+1:]
+}
+
+// parseRecording reads the folder of a recording's multivariant playlist: RUN, RUN~ or ~ID.
+func (q *Request) parseRecording(folder string) bool {
+	switch run, id, marked := strings.Cut(folder, "~"); {
+	case run == "" && replay.ValidRun(id):
+		q.TimelineID = id
+	case id == "" && replay.ValidRun(run):
+		q.Run, q.Timeline = run, marked
+	default:
+		return false
+	}
+	return true
 }
 
 func (q *Request) parseEdition() bool {

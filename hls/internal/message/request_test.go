@@ -29,6 +29,9 @@ var requests = map[string]*Request{
 	"/cam/r/video/1s0.m4s":               nil,
 	"/cam/.rewind/r/v/media-0.m3u8":      nil,
 	"/cam/.rewind/r~/index.m3u8":         {Broadcast: "cam", Recorded: true, Run: "r", Timeline: true},
+	"/cam/.rewind/~t/index.m3u8":         {Broadcast: "cam", Recorded: true, Timeline: true, TimelineID: "t"},
+	"/cam/.rewind/r~t/index.m3u8":        nil,
+	"/cam/.rewind/~t/v/vod.m3u8":         nil,
 	"/cam/.rewind/~/index.m3u8":          nil,
 	"/cam/.rewind/r/index.m3u8":          {Broadcast: "cam", Recorded: true, Run: "r"},
 	"/cam/.rewind/r/video/1.m4s":         {Broadcast: "cam", Recorded: true, Run: "r", Rendition: "video", Kind: SegmentFile, Part: -1, Media: playlist.File{Sequence: 1}},
@@ -75,6 +78,9 @@ func FuzzRequest(f *testing.F) {
 			if q.Kind != MultivariantFile {
 				q.Run += fmt.Sprint(q.Edition)
 			}
+		}
+		if q.TimelineID != "" {
+			q.Run = "~" + q.TimelineID
 		}
 		var spelled strings.Builder
 		for _, piece := range []struct {

@@ -54,12 +54,12 @@ func (r *Recording) answerEdition(
 	}
 }
 
-// answerVariants returns the multivariant playlist of a run, or with q.Timeline that of its timeline. Without q.Run that is
-// the newest timeline of the broadcast.
+// answerVariants returns the multivariant playlist of a run, or with q.Timeline that of its timeline. If the request names
+// neither, that is the newest timeline of the broadcast.
 func (r *Recording) answerVariants(ctx context.Context, q message.Request, open Opener) (message.Response, error) {
 	t, err := r.awaitTimeline(ctx)
 	base := "" // leads from the playlist's own folder to those of the runs
-	if q.Timeline && q.Run == "" {
+	if q.Timeline && !q.NamesRecording() {
 		r, t, err = newestTimeline(ctx, r.Host.AnnouncedRuns(r.Broadcast), open)
 	} else if q.Timeline {
 		base = "../"
@@ -116,6 +116,34 @@ func newestTimeline(ctx context.Context, runs iter.Seq[string], open Opener) (r 
 		}
 	}
 	return r, t, err
+}
+
+// InTimeline returns the first of some runs that has HLS and is in the timeline with an ID, or ErrNotFound. It opens only one run
+// of each other timeline.
+func InTimeline(ctx context.Context, id string, runs iter.Seq[string], open Opener) (*Recording, error) {
+	elsewhere := make(map[string]bool)
+	for run := range runs {
+		if elsewhere[run] {
+			continue
+		}
+		r, err := open(ctx, run)
+		var t *timeline.Timeline
+		if err == nil {
+			t, err = r.awaitTimeline(ctx)
+		}
+		switch {
+		case absent(err):
+		case err != nil:
+			return nil, err
+		case t.ID == id:
+			return r, nil
+		default:
+			for _, s := range t.Spans {
+				elsewhere[s.Run] = true
+			}
+		}
+	}
+	return nil, message.ErrNotFound
 }
 
 // absent reports whether an error says that a run is not announced, or has no HLS.

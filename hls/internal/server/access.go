@@ -81,7 +81,7 @@ func (s *Service) authorizeViewer(r *http.Request, q *message.Request) (grant au
 	switch {
 	case q.Timeline: // it lists other runs as well
 		grant, err = s.gate.Rewind(r.Context(), q.Token, q.Broadcast, "")
-		if err != nil && q.Run == "" && s.narrowToPublicRun(r.Context(), q) {
+		if err != nil && !q.NamesRecording() && s.narrowToPublicRun(r.Context(), q) {
 			grant, err = s.gate.Rewind(r.Context(), q.Token, q.Broadcast, q.Run)
 		}
 	case q.Recorded:
@@ -89,8 +89,8 @@ func (s *Service) authorizeViewer(r *http.Request, q *message.Request) (grant au
 	default:
 		grant, err = s.authorizeLive(r.Context(), q)
 	}
-	if err != nil && q.Recorded && q.Run != "" {
-		// A playlist cannot be held to a range. The run is checked against the timeline once it is open.
+	if err != nil && q.NamesRecording() {
+		// A playlist cannot be held to a range. What the URL names is checked against the timeline once it is open.
 		if t, refusal := s.gate.Timeline(r.Context(), q.Token, q.Broadcast); t.Whole() {
 			grant, q.Within, err = t.Grant, t.ID, refusal
 		}

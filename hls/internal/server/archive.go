@@ -42,7 +42,7 @@ func (s *Service) announcedRecording(ctx context.Context, q message.Request) (id
 		if s.reappears(ctx, runKey{q.Broadcast, id}) {
 			return id, nil
 		}
-		return s.openRecording(ctx, q.Broadcast, q.Run, q.Token)
+		return s.openRecording(ctx, q)
 	}
 	return id, err
 }
@@ -57,41 +57,43 @@ func (s *Service) reappears(ctx context.Context, key runKey) bool {
 	return known && s.host.Appears(ctx, key.path())
 }
 
-// openRecording has the archive announce a run, the newest for "", and returns its id.
-func (s *Service) openRecording(ctx context.Context, broadcast, id, token string) (string, error) {
+// openRecording has the archive announce the run or the timeline that a request names, or else the newest, and returns the id of a run.
+func (s *Service) openRecording(ctx context.Context, q message.Request) (string, error) {
 	if s.cfg.Archive.URL == "" {
 		return "", message.ErrNotFound
 	}
 	ctx, cancel := context.WithTimeout(ctx, openTimeout)
 	defer cancel()
-	id, err := s.askArchive(ctx, broadcast, id, token)
+	id, err := s.askArchive(ctx, q)
 	cure := "check archive.url and archive.token_file"
-	if err == nil && !s.host.Appears(ctx, replay.Path(broadcast, id)) {
+	if err == nil && !s.host.Appears(ctx, replay.Path(q.Broadcast, id)) {
 		err = errors.New("its announcement has not arrived")
 		cure = "give this server and the archive a connect.token_file from 'moqmesh token sign --cluster'"
 	}
 	if err != nil && !errors.Is(err, message.ErrNotFound) && !errors.Is(ctx.Err(), context.Canceled) {
-		s.host.Warn("archive", "recording not opened", "broadcast", broadcast, "err", err, "cure", cure)
+		s.host.Warn("archive", "recording not opened", "broadcast", q.Broadcast, "err", err, "cure", cure)
 		err = message.ErrArchive
 	}
 	return id, err
 }
 
-func (s *Service) askArchive(ctx context.Context, broadcast, id, token string) (string, error) {
+func (s *Service) askArchive(ctx context.Context, q message.Request) (string, error) {
 	own, err := s.cfg.Archive.token()
 	if err != nil {
 		return "", err
 	}
 	u, _ := url.Parse(s.cfg.Archive.URL) // the settings are valid
-	u.Path, u.RawPath = strings.TrimSuffix(u.Path, "/")+"/open/"+broadcast, ""
-	if id != "" {
-		u.RawQuery = "run=" + id
+	u.Path, u.RawPath = strings.TrimSuffix(u.Path, "/")+"/open/"+q.Broadcast, ""
+	if q.Run != "" {
+		u.RawQuery = "run=" + q.Run
+	} else if q.TimelineID != "" {
+		u.RawQuery = "timeline=" + q.TimelineID
 	}
 	req, err := http.NewRequestWithContext(ctx, http.MethodPost, u.String(), nil)
 	if err != nil {
 		return "", err
 	}
-	if token = cmp.Or(own, token); token != "" {
+	if token := cmp.Or(own, q.Token); token != "" {
 		req.Header.Set("Authorization", "Bearer "+token)
 	}
 	res, err := s.client.Do(req)

@@ -176,6 +176,12 @@ func (s *Service) answerRecorded(ctx context.Context, q message.Request, query s
 
 // openNamedRun returns the recording that a request names, unless its token is for another timeline.
 func (s *Service) openNamedRun(ctx context.Context, q message.Request) (*recorded.Recording, error) {
+	if q.TimelineID != "" {
+		if q.Within != "" && q.Within != q.TimelineID {
+			return nil, message.ErrNotFound
+		}
+		return s.openTimeline(ctx, q)
+	}
 	r, err := s.openRun(ctx, q, q.Run)
 	if err == nil && q.Within != "" {
 		err = r.CheckTimeline(ctx, q.Within)

@@ -62,9 +62,12 @@ func (s *Service) servedRun(ctx context.Context, q message.Request) (id string, 
 		a, err := s.answerThumbnail(ctx, q)
 		return a.Run, err
 	}
-	if q.Within != "" {
-		_, err := s.openNamedRun(ctx, q)
-		return q.Run, err
+	if q.Within != "" || q.TimelineID != "" {
+		r, err := s.openNamedRun(ctx, q)
+		if err != nil {
+			return "", err
+		}
+		return r.ID, r.Validate()
 	}
 	if q.Recorded {
 		return s.announcedRecording(ctx, q)
