@@ -10,7 +10,6 @@ import (
 	"github.com/bluenviron/mediacommon/v2/pkg/codecs/h265"
 
 	"github.com/moqmesh/moqmesh/internal/media/cmaf"
-	"github.com/moqmesh/moqmesh/internal/media/container"
 )
 
 // This file decides whether a part can continue the tracks of a clip, and moves its samples to their end.
@@ -38,7 +37,7 @@ func (c *cutter) fits(ctx context.Context, inputs []*input) bool {
 			return false
 		}
 		if t := c.trackFor(in); t != nil {
-			if continued++; !t.in.sameDecoder(ctx, in) {
+			if continued++; !t.in.sameDecoder(ctx, in) || in.needsHistory(ctx) {
 				return false
 			}
 		} else if c.end-c.start > handover {
@@ -89,21 +88,16 @@ func sameAudio(a, b *cmaf.Init) bool {
 }
 
 // hasParameterSets reports whether the first key frame of H.264 or H.265 has an SPS, as all of our publishers' do, and NAL units
-// with lengths of four bytes. A frame that cannot be read has none; the cut that begins with it reports why.
+// with lengths of four bytes.
 func (in *input) hasParameterSets(ctx context.Context) bool {
 	isSPS := func(unit []byte) bool {
 		if in.init.EntryBox("hvcC") != nil {
-			return len(unit) > 0 && h265.NALUType(unit[0]>>1&0x3f) == h265.NALUType_SPS_NUT
+			return len(unit) > 0 && hevcType(unit) == h265.NALUType_SPS_NUT
 		}
-		return len(unit) > 0 && h264.NALUType(unit[0]&0x1f) == h264.NALUTypeSPS
+		return len(unit) > 0 && avcType(unit) == h264.NALUTypeSPS
 	}
-	for f, err := range in.source.Stored(ctx, in.groups[0].Number) {
-		frame := container.Frame{Timestamp: f.Timestamp, Timescale: in.source.Info.Timescale, Payload: f.Payload}
-		samples, _ := container.NewReader(in.init).Samples(nil, frame)
-		var units h264.AVCC
-		return err == nil && len(samples) > 0 && units.Unmarshal(samples[0].Payload) == nil && slices.ContainsFunc(units, isSPS)
-	}
-	return false
+	var units h264.AVCC
+	return units.Unmarshal(in.firstSample(ctx)) == nil && slices.ContainsFunc(units, isSPS)
 }
 
 // move converts the samples of the track's input to its timescale, and adds to their times.

@@ -29,12 +29,16 @@ type block struct {
 	skip, count int    // samples of those frames
 	at, size    int64  // in the media data
 	kept        []byte // the payloads, if the clip keeps its media
+	spliced     bool   // its first sample is video that follows another part
 }
 
 // cost is the memory that loading the block takes.
 func (b *block) cost() int64 {
 	size := b.frames.Size() + int64(rangeCost+sampleCost*b.count)
 	if container.Repackaged(b.init) { // its samples are copies
+		size += b.size
+	}
+	if b.spliced { // its first sample is copied
 		size += b.size
 	}
 	return size
@@ -63,6 +67,10 @@ func (b *block) appendExtents(ctx context.Context, extents []extent, content sto
 		samples, _ = frames.Samples(samples[:0], storedFrame(frame, b.timescale, payload)) // as when it was cut
 		for _, s := range samples {
 			if index++; b.skip < index && index <= b.skip+b.count {
+				if b.spliced && at == b.at {
+					s.Payload = slices.Clone(s.Payload)
+					breakLink(b.init, s.Payload)
+				}
 				extents, at = append(extents, extent{at, s.Payload}), at+int64(len(s.Payload))
 			}
 		}

@@ -162,6 +162,10 @@ func (t *track) pick(samples []found, from, to time.Duration, b *budget) (p piec
 			open = &block{init: t.in.init, timescale: t.in.source.Info.Timescale, frames: s.frame, skip: s.index, at: p.size}
 			p.blocks = append(p.blocks, open)
 		}
+		if t.joined && t.init.Video && len(t.samples) == t.earlier {
+			open.spliced = true
+			breakLink(t.in.init, s.Payload)
+		}
 		open.count, open.size, open.kept = open.count+1, open.size+int64(s.size), append(open.kept, s.Payload...)
 		p.samples, p.size = p.samples+1, p.size+int64(s.size)
 		t.add(s)

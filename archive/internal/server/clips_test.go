@@ -63,9 +63,15 @@ func ffmpeg(t *testing.T, program string, args ...string) []byte {
 
 func newFilm(t *testing.T, size string, options ...string) *film {
 	t.Helper()
+	return encodeFilm(t, size, append([]string{"-c:v", "libx264", "-sc_threshold", "0"}, options...)...)
+}
+
+// encodeFilm is newFilm with the video encoder that the options name.
+func encodeFilm(t *testing.T, size string, options ...string) *film {
+	t.Helper()
 	name := filepath.Join(t.TempDir(), "film.mp4")
 	ffmpeg(t, "ffmpeg", slices.Concat([]string{"-f", "lavfi", "-i", "testsrc2=rate=10:size=" + size, "-f", "lavfi", "-i", "anoisesrc=r=16000:seed=1", "-t", "8",
-		"-c:v", "libx264", "-preset", "veryfast", "-g", "20", "-sc_threshold", "0", "-c:a", "aac", "-b:a", "16k"}, options, []string{name})...)
+		"-preset", "veryfast", "-g", "20", "-c:a", "aac", "-b:a", "16k"}, options, []string{name})...)
 	file, err := os.Open(name)
 	check(t, err)
 	defer func() { _ = file.Close() }()

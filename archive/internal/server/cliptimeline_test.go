@@ -12,6 +12,7 @@ import (
 	"testing/synctest"
 	"time"
 
+	"github.com/moqmesh/moqmesh/archive/internal/conf"
 	"github.com/moqmesh/moqmesh/internal/media/timeline"
 	"github.com/moqmesh/moqmesh/internal/test/testtool"
 )
@@ -51,6 +52,71 @@ func (c savedClip) stretches(t *testing.T, studios ...*studio) (all []aired) {
 		t.Errorf("audio and video are moved by different times: %v", shifts)
 	}
 	return all
+}
+
+// The key frame at which a run takes over begins an open GOP, so it does not reset the decoder.
+func TestClipAcrossOpenGOPs(t *testing.T) {
+	testtool.Slow(t)
+	for codec, tc := range map[string]struct {
+		options, logLevel string
+		files, frames     int
+	}{
+		"H.265": {"-c:v libx265 -x265-params log-level=none:keyint=20:scenecut=0:b-adapt=0:bframes=2:pools=none", "warning", 1, 98},
+		// ffmpeg complains whenever a file begins with an open GOP of H.264.
+		"H.264": {"-c:v libx264 -x264-params open-gop=1:scenecut=0:b-adapt=0:bframes=2", "fatal", 3, 98},
+	} {
+		t.Run(codec, func(t *testing.T) {
+			encode := func(video, audio string) *film {
+				return encodeFilm(t, "64x64", append(strings.Fields(tc.options), "-vf", "noise=alls=60:allf=t,"+video, "-af", audio)...)
+			}
+			show, other := encode("null", "anull"), encode("negate", "volume=0.3")
+			synctest.Test(t, func(t *testing.T) {
+				r := newRig(t, func(c *conf.Config) { c.Clips.Memory = 4 << 20 }) // so the clip keeps only some of its media
+				primary := r.studio("cam")
+				time.Sleep(time.Millisecond)
+				standby := r.studio(".idle")
+				var sending sync.WaitGroup
+				sending.Go(func() { primary.play(show, 1, nil) })
+				sending.Go(func() { standby.play(other, 1, nil) })
+				time.Sleep(2550 * time.Millisecond)
+				takeover := r.origin.Publish("cam", standby.broadcast)
+				time.Sleep(4 * time.Second)
+				takeover.Withdraw()
+				sending.Wait()
+				primary.end()
+				standby.end()
+				time.Sleep(10 * time.Second)
+
+				var sent []string
+				for _, run := range r.store.Runs("cam") {
+					sent = append(sent, r.save("/clip/cam?run="+run.ID).pictures(t, "fatal")...)
+				}
+				var shown []string
+				files := 0
+				for target := "/clip/cam"; target != ""; files++ {
+					c := r.save(target)
+					shown, target = append(shown, c.pictures(t, tc.logLevel)...), c.next("/clip/cam")
+				}
+				if len(shown) != tc.frames || files != tc.files {
+					t.Errorf("%d frames in %d files, want %d in %d", len(shown), files, tc.frames, tc.files)
+				}
+				if slices.ContainsFunc(shown, func(sum string) bool { return !slices.Contains(sent, sum) }) {
+					t.Error("a frame is in neither run")
+				}
+			})
+		})
+	}
+}
+
+// pictures returns the checksums of the frames that ffmpeg decodes.
+func (c savedClip) pictures(t *testing.T, logLevel string) (sums []string) {
+	t.Helper()
+	for line := range strings.Lines(string(ffmpeg(t, "ffmpeg", "-v", logLevel, "-i", c.file, "-an", "-fps_mode", "passthrough", "-enc_time_base", "1:1000", "-f", "framemd5", "-"))) {
+		if !strings.HasPrefix(line, "#") {
+			sums = append(sums, line[strings.LastIndexByte(line, ' '):])
+		}
+	}
+	return sums
 }
 
 // The standby has B-frames, other parameter sets and another timescale. It is on the air from 2.55 s to 6.55 s.
