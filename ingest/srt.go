@@ -6,6 +6,7 @@ import (
 	"context"
 	"errors"
 	"fmt"
+	"io"
 	"net/url"
 	"strings"
 	"sync"
@@ -106,11 +107,18 @@ func receiveSRT(ctx context.Context, conn srt.Conn, to media.Sink) error {
 	if ctx.Err() != nil {
 		return context.Cause(ctx)
 	}
-	if err == nil && time.Since(in.last) < handshakeTimeout/2 { // the library reports both a shutdown and a timeout as EOF
+	if errors.Is(err, errSRTTimeout) {
+		return nil
+	}
+	if err == nil && !in.isSilent() {
 		return errFinished
 	}
 	return err
 }
+
+// errSRTTimeout ends a transport stream without its last picture. That may be cut off, and would come after a standby has
+// taken over, and make the recording seem longer by the timeout.
+var errSRTTimeout = errors.New("the SRT connection has timed out")
 
 // maxStreamID is the size of the longest stream id that SRT carries.
 const maxStreamID = 512
@@ -162,18 +170,25 @@ type srtReader struct {
 	latency time.Duration // that both sides have agreed on
 	drift   clockDrift    // only ackack uses it
 
+	shutDown atomic.Bool // the sender has said that it ends
+
 	reads  atomic.Uint64 // odd while it waits for a packet
 	begun  bool
 	number circular.Number // of the last packet
 	rest   bytes.Buffer    // of it
 }
 
+// isSilent reports whether the connection may have timed out. The library reports both a shutdown and a timeout as EOF.
+func (r *srtReader) isSilent() bool { return time.Since(r.last) >= handshakeTimeout/2 }
+
 func (r *srtReader) Read(p []byte) (int, error) {
 	for r.rest.Len() == 0 {
 		r.reads.Add(1)
 		packet, err := r.conn.ReadPacket()
 		r.reads.Add(1)
-		if err != nil {
+		if errors.Is(err, io.EOF) && r.isSilent() && !r.shutDown.Load() {
+			return 0, errSRTTimeout
+		} else if err != nil {
 			return 0, err
 		}
 		// The library's statistics do not tell a loss that was repaired from one that was not.

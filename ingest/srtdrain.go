@@ -15,6 +15,7 @@ const drainCheck = 20 * time.Millisecond
 // drain holds up a shutdown, at which the library discards the packets that wait for their time.
 // It returns when all packets have been read, ctx ends, or idleTimeout has passed.
 func (r *srtReader) drain(ctx context.Context) {
+	r.shutDown.Store(true)
 	ctx, cancel := context.WithTimeout(ctx, idleTimeout)
 	defer cancel()
 	var stats srt.Statistics

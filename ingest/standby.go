@@ -66,6 +66,7 @@ func (b *broadcast) sendingLocked() {
 func (b *broadcast) stallLocked() {
 	if !b.stalled && !b.over {
 		b.stalled = true
+		b.w.Flush() // an archive dates the end of a run by its last frame
 		b.up.announcement.SetCost(b.up.cost + stalledCost)
 	}
 }

@@ -215,6 +215,14 @@ func (w *Writer) Restart() {
 	}
 }
 
+// Flush publishes the audio that waits for the second packet of its fragment. Call it when the source has fallen silent.
+// The next call of Sample returns what has gone wrong.
+func (w *Writer) Flush() {
+	for _, o := range w.tracks {
+		w.failed = cmp.Or(w.failed, o.flush())
+	}
+}
+
 // Sample publishes a sample of a track that was listed last. It may keep the payload until the next one.
 func (w *Writer) Sample(now time.Time, t *Track, s Sample) error {
 	if w.find(t) == nil {
