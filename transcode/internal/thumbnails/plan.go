@@ -42,7 +42,7 @@ func chooseTrack(l feed.Listing, size int) (container.Track, error) {
 func stillOf(l feed.Listing, t container.Track, size int) ffmpeg.Still {
 	codedWidth, codedHeight := t.Parsed.Size()
 	width, height := float64(codedWidth), float64(codedHeight)
-	if aspect := displayAspect(l, t); aspect > 0 {
+	if aspect := l.DisplayAspect(t.Key); aspect > 0 {
 		width = height * aspect
 	}
 	scale := min(float64(size)/max(width, height, 1), 1)
@@ -51,20 +51,4 @@ func stillOf(l feed.Listing, t container.Track, size int) ffmpeg.Still {
 	turns := int(math.Round(math.Mod(catalog.Get[float64](video, "rotation"), 360) / 90))
 	scaled := ffmpeg.Output{Width: side(width), Height: side(height)}
 	return ffmpeg.Still{Output: scaled, Rotation: turns & 3 * 90, Flip: catalog.Get[bool](video, "flip")}
-}
-
-// displayAspect returns the width by the height at which the catalog says to show a track; 0 = its pixels are square.
-func displayAspect(l feed.Listing, t container.Track) float64 {
-	for _, e := range l.Entries() {
-		if e.Name != t.Key {
-			continue
-		}
-		hang, msf := catalog.Fields(e.Hang), catalog.Fields(e.MSF)
-		width := cmp.Or(catalog.Get[uint32](hang, "displayAspectWidth"), catalog.Get[uint32](msf, "displayWidth"))
-		height := cmp.Or(catalog.Get[uint32](hang, "displayAspectHeight"), catalog.Get[uint32](msf, "displayHeight"))
-		if height > 0 {
-			return float64(width) / float64(height)
-		}
-	}
-	return 0
 }
