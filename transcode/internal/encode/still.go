@@ -31,6 +31,9 @@ func Still(ctx context.Context, p ffmpeg.Program, t container.Track, keyFrame []
 	codec := codecs[init.Format()]
 	input := ffmpeg.Input{Codec: codec.id, Config: init.EntryBox(codec.config), FrameRate: StatedFrameRate(t)}
 	input.Width, input.Height = init.Size()
-	out.Deinterlace, out.ToneMap = interlaced(init.EntryBox("avcC")), HDR(t)
+	out.Deinterlace = interlaced(init.EntryBox("avcC"))
+	if !p.NoToneMap {
+		out.ToneMap = HDR(t)
+	}
 	return p.Still(ctx, input, keyFrame, out)
 }

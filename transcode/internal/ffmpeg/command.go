@@ -40,6 +40,8 @@ type Program struct {
 	Options []string // for the encoder; they override ours
 	Filter  string   // follows the scaler; "" = none
 	Sandbox sandbox.Policy
+	// NoToneMap says that the program has failed [Program.CheckToneMap], so it must not be given HDR to convert.
+	NoToneMap bool
 }
 
 // Output is what a process makes: H.264 if it has a size, or else AAC.
@@ -95,11 +97,16 @@ func (p Program) videoOptions(out Output, frameRate float64) []string {
 }
 
 // Check encodes a few pictures, to find out whether the program and its encoder work.
-func (p Program) Check(ctx context.Context) error {
+func (p Program) Check(ctx context.Context) error { return p.check(ctx, "", "monob", 1) }
+
+// CheckToneMap is Check with HDR. That needs the filter zscale, which not every build has.
+func (p Program) CheckToneMap(ctx context.Context) error { return p.check(ctx, HLG, "yuv420p", 12) }
+
+func (p Program) check(ctx context.Context, hdr HDR, pixelFormat string, bitsPerPixel int) error {
 	const width, height, pictures = 256, 144, 4
-	output := p.videoOptions(Output{Bitrate: 150_000, Width: width, Height: height}, 25)
-	input := fmt.Sprintf("-f rawvideo -pixel_format monob -video_size %dx%d", width, height)
-	process, err := p.start(ctx, arguments(1, input, output), make([]byte, pictures*width*height/8))
+	output := p.videoOptions(Output{Bitrate: 150_000, Width: width, Height: height, ToneMap: hdr}, 25)
+	input := fmt.Sprintf("-f rawvideo -pixel_format %s -video_size %dx%d", pixelFormat, width, height)
+	process, err := p.start(ctx, arguments(1, input, output), make([]byte, pictures*width*height*bitsPerPixel/8))
 	if err != nil {
 		return err
 	}

@@ -31,6 +31,9 @@ func (SandboxMode) Choices() []string {
 const (
 	sandboxKey  = "ffmpeg.sandbox"
 	sandboxCure = "see the section on the sandbox in docs/tasks/transcoding.md"
+
+	noToneMap   = "ffmpeg cannot tone-map, so HDR gets no renditions, and pale thumbnails"
+	toneMapCure = "install an ffmpeg with the filter zscale, such as Debian's"
 )
 
 // exposures say what ffmpeg can do without each mechanism.
@@ -45,7 +48,8 @@ var exposures = map[sandbox.Mechanism]string{
 // confined is an ffmpeg that has been tried, and what its sandbox lacks.
 type confined struct {
 	ffmpeg.Program
-	lacking ffmpeg.Lacking
+	lacking    ffmpeg.Lacking
+	toneMapErr error // why it cannot convert HDR
 }
 
 // program returns ffmpeg with the sandbox that the settings ask for.
@@ -74,7 +78,9 @@ func (c Config) tryFFmpeg(ctx context.Context) (_ confined, found config.Problem
 	for _, m := range sandbox.Isolation {
 		found.AddIf(c.FFmpeg.Sandbox == sandboxRequire && lacking[m] != nil, sandboxKey, "%s is required: %v", m, lacking[m])
 	}
-	return confined{program, lacking}, found
+	toneMapErr := program.CheckToneMap(ctx)
+	program.NoToneMap = toneMapErr != nil
+	return confined{program, lacking, toneMapErr}, found
 }
 
 // failingKey returns the setting that makes a program fail.
@@ -111,19 +117,25 @@ func (c confined) gaps() (gaps []gap) {
 	return gaps
 }
 
-// warnings returns the gaps as problems that do not keep the transcoder from starting.
+// warnings returns the gaps, and the lack of tone mapping, as problems that do not keep the transcoder from starting.
 func (c confined) warnings() (found config.Problems) {
 	for _, g := range c.gaps() {
 		text := fmt.Sprintf("without %s, %s (%s)", g.mechanism, g.exposure, g.reason)
 		found = append(found, config.Problem{Key: sandboxKey, Text: text, Later: sandboxCure})
 	}
+	if c.NoToneMap {
+		found = append(found, config.Problem{Key: "ffmpeg.path", Text: fmt.Sprintf("%s (%v)", noToneMap, c.toneMapErr), Later: toneMapCure})
+	}
 	return found
 }
 
-// report logs which mechanisms are in force, and warns about each of the others.
+// report logs which mechanisms are in force, and warns about each of the others and about the lack of tone mapping.
 func (c confined) report(log *slog.Logger) {
 	log.Info("ffmpeg sandbox", "mechanisms", c.Sandbox.Mechanisms)
 	for _, g := range c.gaps() {
 		log.Warn("the sandbox is incomplete: "+g.exposure, "mechanisms", g.mechanism, "reason", g.reason, "cure", sandboxCure)
+	}
+	if c.NoToneMap {
+		log.Warn(noToneMap, "err", c.toneMapErr, "cure", toneMapCure)
 	}
 }

@@ -91,7 +91,7 @@ func (j *job) follow(ctx context.Context) {
 		}
 	})
 	err := feed.Source{Broadcast: source}.Listings(ctx, func(l feed.Listing) error {
-		plans, err := planFor(l, j.worker.cfg.Ladder)
+		plans, err := planFor(l, j.worker.cfg.Ladder, j.worker.cfg.Program)
 		if err != nil {
 			j.warn("track not transcoded", "reason", err)
 		}

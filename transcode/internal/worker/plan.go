@@ -34,12 +34,14 @@ func (p plan) same(o plan) bool {
 
 // planFor returns the renditions for a version of the source's catalog, and why it leaves tracks out. They are the steps below
 // the source's smallest video, and H.264 or AAC for what not every browser plays.
-func planFor(l feed.Listing, steps ladder.Ladder) (plans []plan, skipped error) {
+func planFor(l feed.Listing, steps ladder.Ladder, program ffmpeg.Program) (plans []plan, skipped error) {
 	reasons := slices.Clone(l.Skipped)
 	var video []container.Track
 	for _, t := range l.Tracks {
 		var err error
 		switch {
+		case t.Video && program.NoToneMap && encode.HDR(t) != "":
+			err = errors.New("HDR needs an ffmpeg with the filter zscale")
 		case t.Video:
 			if err = encode.CheckVideo(t); err == nil {
 				video = append(video, t)
@@ -112,15 +114,8 @@ func pixels(t container.Track) int {
 }
 
 func sourceOf(l feed.Listing, t container.Track) ladder.Source {
-	fields := fieldsOf(l, t)
-	number := func(hang, msf string) float64 {
-		return cmp.Or(catalog.Get[float64](fields, hang), catalog.Get[float64](fields, msf))
-	}
-	s := ladder.Source{Bitrate: catalog.Get[int](fields, "bitrate")}
+	s := ladder.Source{Bitrate: catalog.Get[int](fieldsOf(l, t), "bitrate"), Aspect: l.DisplayAspect(t.Key)}
 	s.Width, s.Height = t.Parsed.Size()
-	if width, height := number("displayAspectWidth", "displayWidth"), number("displayAspectHeight", "displayHeight"); width > 0 && height > 0 {
-		s.Aspect = width / height
-	}
 	return s
 }
 
