@@ -1,7 +1,8 @@
 /** The frames of one subscription. */
 export class Arrivals {
-    /** When the first frame began to arrive, and the newest group. */
+    /** When the first frame began to arrive. */
     began: number;
+    /** When the newest group began to arrive. The first does not count: it can be as old as a key frame interval. */
     groupBegan: number;
     /** The timestamp at which the newest group begins, and how long the one before lasted; 0 = unknown. */
     keyFrame: number;

@@ -1,5 +1,7 @@
 export class Download extends Arrivals {
-    /** Follows a fetched group until it is over. @param {import("../moq.js").Group} response */
+    /** Follows a fetched group until it is over. If those before are complete, the line has kept up, and the wait for this one
+     * says nothing of it: near the live edge a group is fetched only once the timeline lists it.
+     * @param {import("../moq.js").Group} response */
     follow(response: import("../moq.js").Group): void;
     /** A group is about to play. That is the moment for a trial, however long ago the group arrived. @param {number} now */
     due(now: number): void;

@@ -5,6 +5,7 @@
  * @property {number[]} size of the player, see bestForSize
  * @property {number} [fixed] the index of the step that the viewer has chosen; -1 = none
  * @property {boolean} [recorded] the ladder is that of a recording
+ * @property {import("./keyframes.js").Position} [position] in that recording
  * @property {Step} [original] the publisher's own video, which is not in the ladder if the browser cannot decode it
  * @property {number} bytes received since the last decision
  * @property {Arrivals} [video] of the step that was last decided on
@@ -45,6 +46,10 @@ export type Facts = {
      * the ladder is that of a recording
      */
     recorded?: boolean;
+    /**
+     * in that recording
+     */
+    position?: import("./keyframes.js").Position;
     /**
      * the publisher's own video, which is not in the ladder if the browser cannot decode it
      */

@@ -1,7 +1,3 @@
-/** @typedef {{ rendition: import("./catalog.js").Rendition, sequence: Sequence<any>, reception: Reception, liveness: Liveness,
- *   close: () => void, came: number, link: import("../chooser/link.js").Link | null, resumed: number, held: (() => void)[] | null }} Playing
- *   came: when its last frame did; link: over which, while that subscription lasts; resumed: when a subscription began to bring
- *   what it had missed; held: what a trial has brought, until the engine takes it */
 export class Film extends EventTarget {
     /** @param {Engine} engine */
     constructor(engine: Engine);
@@ -37,6 +33,8 @@ export class Film extends EventTarget {
         list: import("./catalog.js").Rendition[];
         now: number;
     };
+    /** The audio that has arrived lately, which a recording need not wait for. @returns {import("./playback.js").Handover["audio"]} */
+    get recentAudio(): import("./playback.js").Handover["audio"];
     /** Whether the browser decodes the video or the audio only as a transcoder makes it, which no recording has. */
     get substituted(): boolean;
     /** Chooses an audio track, also one that is not there yet. @param {string} name */
@@ -80,22 +78,4 @@ export class Film extends EventTarget {
  * What shows a broadcast: WebCodecs or Media Source Extensions.
  */
 export type Engine = import("./codecs.js").Codecs | import("./buffers.js").Buffers;
-/**
- * came: when its last frame did; link: over which, while that subscription lasts; resumed: when a subscription began to bring
- * what it had missed; held: what a trial has brought, until the engine takes it
- */
-export type Playing = {
-    rendition: import("./catalog.js").Rendition;
-    sequence: Sequence<any>;
-    reception: Reception;
-    liveness: Liveness;
-    close: () => void;
-    came: number;
-    link: import("../chooser/link.js").Link | null;
-    resumed: number;
-    held: (() => void)[] | null;
-};
 import { Selection } from "../abr/selection.js";
-import { Sequence } from "./sequence.js";
-import { Reception } from "../abr/reception.js";
-import { Liveness } from "./liveness.js";

@@ -1,7 +1,10 @@
 /** @typedef {import("./replay.js").RecordedTrack} RecordedTrack */
 /** What is fed of a kind. begun: the engine is ready for it; from: the position at which it began; fed: the highest time that it has had;
- * joining: it began during playback, and has not caught up yet.
+ * joining: it began during playback or a pause, and has not caught up yet.
  * @typedef {{ reader: TrackReader, begun: boolean, from: number, fed: number, joining: boolean }} Lane */
+/** What the live broadcast leaves to a recording that goes on from its position. The frame at that position is on the screen, so
+ * audio does not wait until video is fetched again. audio: what has arrived of it, also beyond the position.
+ * @typedef {{ audio?: { rendition: import("./catalog.js").Rendition, recent: import("./recentgroups.js").RecentGroups } }} Handover */
 /** What an engine plays by. @typedef {{ readonly position: number, readonly running: boolean }} PlaybackClock */
 /** @typedef {object} Options
  * @property {Pick<typeof import("../chooser/clock.js").clock, "now" | "sleep">} clock
@@ -23,6 +26,8 @@ export class Playback {
     get position(): number;
     get replay(): import("./replay.js").Replay;
     get running(): boolean;
+    /** Whether the clock stands still, or runs on without the video, which is late. */
+    get stalled(): boolean;
     /** How much of all tracks has arrived beyond the position. */
     get ahead(): number;
     /** @param {boolean} paused */
@@ -34,8 +39,8 @@ export class Playback {
         list: import("./catalog.js").Rendition[];
         now: number;
     };
-    /** @param {number} time @param {boolean} [paused] */
-    seek(time: number, paused?: boolean): void;
+    /** @param {number} time @param {boolean} [paused] @param {Handover | null} [handover] */
+    seek(time: number, paused?: boolean, handover?: Handover | null): void;
     /** Does what is due. Call it about twenty times a second. */
     tick(): void;
     close(): void;
@@ -44,7 +49,7 @@ export class Playback {
 export type RecordedTrack = import("./replay.js").RecordedTrack;
 /**
  * What is fed of a kind. begun: the engine is ready for it; from: the position at which it began; fed: the highest time that it has had;
- * joining: it began during playback, and has not caught up yet.
+ * joining: it began during playback or a pause, and has not caught up yet.
  */
 export type Lane = {
     reader: TrackReader;
@@ -52,6 +57,16 @@ export type Lane = {
     from: number;
     fed: number;
     joining: boolean;
+};
+/**
+ * What the live broadcast leaves to a recording that goes on from its position. The frame at that position is on the screen, so
+ * audio does not wait until video is fetched again. audio: what has arrived of it, also beyond the position.
+ */
+export type Handover = {
+    audio?: {
+        rendition: import("./catalog.js").Rendition;
+        recent: import("./recentgroups.js").RecentGroups;
+    };
 };
 /**
  * What an engine plays by.

@@ -10,6 +10,11 @@ export class Renditions {
     rejected: Set<string>;
     /** Those of a kind, video the best first. If all have failed, they are all there is. @param {number} now @param {"video" | "audio"} kind */
     list(now: number, kind: "video" | "audio"): import("./catalog.js").Rendition[];
+    /** A rendition that the browser has refused stays chosen if there is no other, but is not subscribed to.
+     * @param {Rendition} rendition */
+    decodes({ codec }: Rendition): boolean;
+    /** The lowest video that the publisher sends itself. */
+    get original(): import("./catalog.js").Rendition;
     /** Whether the video or the audio can be decoded only as a transcoder makes it. */
     get substituted(): boolean;
     /** A rendition cannot be received, so neither can the others of its broadcast. @param {number} now @param {Rendition} rendition */

@@ -7,6 +7,8 @@
  * @property {RecordedFrame[]} unmeasured frames that came before an earlier group was complete
  * @property {number} from the timestamp of its first frame; NaN: that has not come
  * @property {number} arrived how much of its media has come
+ * @property {number} had how many of its frames have come, live or in a fetch
+ * @property {number} repeated how many frames that have come live the fetch has yet to bring again
  * @property {AbortController} quit */
 export class TrackReader {
     /** @param {import("./replay.js").Replay} replay @param {import("./replay.js").RecordedTrack} track @param {number} time
@@ -17,6 +19,10 @@ export class TrackReader {
     skew: number | null;
     /** How its frames arrive. */
     download: Download;
+    /** Whether it begins no fetch for now. */
+    held: boolean;
+    /** What has arrived of the track live. @type {import("./recentgroups.js").RecentGroups | null} */
+    recent: import("./recentgroups.js").RecentGroups | null;
     track: import("./replay.js").RecordedTrack;
     /** Whether the track has ended, and all of it was taken. */
     get done(): boolean;
@@ -24,6 +30,8 @@ export class TrackReader {
     get drained(): boolean;
     /** The timestamp up to which frames have arrived without a gap; -Infinity: none waits. */
     get reach(): number;
+    /** Whether a fetch is still bringing frames that have come live. It has to begin with the first of its group. */
+    get repeats(): boolean;
     /** How long a group lasts on average. */
     get step(): number;
     /** The next frame; undefined: it is not there yet. It also starts the fetches that are due. */
@@ -66,6 +74,14 @@ export type FetchedGroup = {
      * how much of its media has come
      */
     arrived: number;
+    /**
+     * how many of its frames have come, live or in a fetch
+     */
+    had: number;
+    /**
+     * how many frames that have come live the fetch has yet to bring again
+     */
+    repeated: number;
     quit: AbortController;
 };
 import { Download } from "../abr/download.js";

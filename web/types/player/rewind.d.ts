@@ -1,6 +1,6 @@
 /** What it needs of the live broadcast.
  * @typedef {Pick<import("../media/film.js").Film, "announced" | "ended" | "run" | "edge" | "position" | "qualities" | "substituted" |
- *   "suspended" | "paused">} Live */
+ *   "recentAudio" | "suspended" | "paused">} Live */
 /** @typedef {import("../media/playback.js").Options & { run: string }} Options run: the one to play; "" = the newest */
 export class Rewind {
     /** @param {Live} live @param {import("../media/film.js").Engine} engine @param {Options} options */
@@ -48,7 +48,7 @@ export class Rewind {
 /**
  * What it needs of the live broadcast.
  */
-export type Live = Pick<import("../media/film.js").Film, "announced" | "ended" | "run" | "edge" | "position" | "qualities" | "substituted" | "suspended" | "paused">;
+export type Live = Pick<import("../media/film.js").Film, "announced" | "ended" | "run" | "edge" | "position" | "qualities" | "substituted" | "recentAudio" | "suspended" | "paused">;
 /**
  * run: the one to play; "" = the newest
  */
