@@ -165,9 +165,6 @@ func (b *broadcast) relaxForTranscoding(t *testing.T, d *demands, output string)
 	if output == live && !b.getsAAC() { // the audio is in the source's broadcast
 		d.audioBy = showTime
 	}
-	if output == recordedHLS && transcoded.Required(b.event.audio) { // renditions are live only
-		d.audioBy = showTime
-	}
 	if b.busyMachine && output != recordedHLS && output != clip {
 		b.relaxForBusyWorker(t, d)
 	}

@@ -38,6 +38,7 @@ type Request struct {
 	Token     string // "" = none in the path
 	Stream    string // of the control API, to which its token is limited; "" = none
 	FromCDN   bool   // it has the secret
+	Player    Player // only for a multivariant playlist
 	Broadcast string
 	Recorded  bool
 	Run       string // "" = the newest

@@ -17,6 +17,8 @@ type Variant struct {
 	hlsindex.Rendition
 	Peak, Average int // bit/s
 	// Transcoded is its name if a transcoder makes it of the rendition in HLS; "" = it is that rendition.
+	// Decodable says that the player decodes this audio, although most need a transcoder for it.
+	Decodable bool
 	Transcoded string
 }
 
@@ -211,6 +213,8 @@ func videoRange(v Variant) string {
 // codec returns the name that HLS has for a codec of WebCodecs.
 func codec(v Variant) string {
 	switch v.Codec {
+	case "mp2": // the audio object types of ISO/IEC 14496-3 tell the layers apart, which mp4a.69 and mp4a.6B do not
+		return "mp4a.40.33"
 	case "mp3":
 		return "mp4a.40.34"
 	case "flac":

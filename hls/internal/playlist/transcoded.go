@@ -25,13 +25,13 @@ func (v Variant) folder() string { return cmp.Or(v.Transcoded, v.HLS.Name) }
 
 // arrange orders variants. Players start with the first, so transcoded video, which may not be running, follows its original.
 // AAC replaces its original: CODECS names all audio of a group, and a player that lacks Opus would refuse every variant.
-// For the same reason, video goes without audio such as AC-3 while there is no AAC of it.
+// For the same reason, video goes without audio such as AC-3 while there is no AAC of it, unless the player decodes it.
 func arrange(all []Variant) []Variant {
 	kept := slices.DeleteFunc(slices.Clone(all), func(v Variant) bool {
 		return !v.Video && v.Transcoded == "" && slices.ContainsFunc(all, func(o Variant) bool { return o.Transcoded != "" && o.HLS.Name == v.HLS.Name })
 	})
 	if slices.ContainsFunc(kept, func(v Variant) bool { return v.Video }) {
-		kept = slices.DeleteFunc(kept, func(v Variant) bool { return transcoded.Required(v.Codec) })
+		kept = slices.DeleteFunc(kept, func(v Variant) bool { return transcoded.Required(v.Codec) && !v.Decodable })
 	}
 	slices.SortFunc(kept, func(a, b Variant) int {
 		originalFirst := min(len(a.Transcoded), 1) - min(len(b.Transcoded), 1)

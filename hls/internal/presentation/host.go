@@ -24,6 +24,7 @@ type Host struct {
 // Counts are the counters behind the metrics of presentations.
 type Counts struct {
 	Lost               atomic.Uint64 // segments
+	AudioLeftOut       atomic.Uint64 // renditions, for each multivariant playlist of a recording
 	Takeovers, Misfits atomic.Uint64 // changes of publisher that have continued the playlists, and that have ended them
 
 	RefusedEvents, InvalidEvents, UnreadableEvents atomic.Uint64

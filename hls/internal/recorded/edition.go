@@ -88,11 +88,12 @@ func (r *Recording) answerVariants(ctx context.Context, q message.Request, open 
 		return message.Response{}, err
 	}
 	v := r.view(e, q)
-	index.Variants, index.Independent = v.variants, v.independent
+	variants, private := r.offerAudio(v.variants, q)
+	index.Variants, index.Independent = variants, v.independent
 	if len(index.Variants) == 0 {
 		return message.Response{}, message.ErrLate
 	}
-	return message.Response{Playlist: message.NewDocument(index.Bytes), MaxAge: index.Variants[0].HLS.Target() / 2}, nil
+	return message.Response{Playlist: message.NewDocument(index.Bytes), MaxAge: index.Variants[0].HLS.Target() / 2, Private: private}, nil
 }
 
 // newestTimeline returns the run that was on the air last, and its timeline. Any announced run can tell which that is, and stands

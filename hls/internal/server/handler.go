@@ -42,6 +42,9 @@ func (s *Service) ServeHTTP(w http.ResponseWriter, r *http.Request) {
 		s.fail(w, message.ErrNotFound)
 		return
 	}
+	if q.Kind == message.MultivariantFile {
+		q.Player = message.ParsePlayer(r.URL.RawQuery, r.UserAgent())
+	}
 	grant, err := s.authorize(r, &q)
 	if err != nil {
 		s.refuse(w, err)

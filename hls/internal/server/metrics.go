@@ -77,6 +77,9 @@ var Metrics = []Metric{
 	{"moqmesh_hls_lost_segments_total", "", "Segments that the index lists and that this server could not get.", true, func(s *Service, put func(float64, ...string)) {
 		put(float64(s.host.Counts.Lost.Load()))
 	}},
+	{"moqmesh_hls_audio_left_out_total", "", "Audio renditions that a recording's index.m3u8 was served without, since the player may not decode them.", true, func(s *Service, put func(float64, ...string)) {
+		put(float64(s.host.Counts.AudioLeftOut.Load()))
+	}},
 	{"moqmesh_hls_events_left_out_total", "reason", "Timed events that playlists lack: limit, invalid, or unreadable (the rest of a recorded track).", true, func(s *Service, put func(float64, ...string)) {
 		put(float64(s.host.Counts.RefusedEvents.Load()), "limit")
 		put(float64(s.host.Counts.InvalidEvents.Load()), "invalid")

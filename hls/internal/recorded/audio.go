@@ -1,0 +1,30 @@
+package recorded
+
+import (
+	"slices"
+
+	"github.com/moqmesh/moqmesh/hls/internal/message"
+	"github.com/moqmesh/moqmesh/hls/internal/playlist"
+	"github.com/moqmesh/moqmesh/internal/transcoded"
+)
+
+// offerAudio returns the variants for the player of a request. A recording has no transcoder's AAC, so audio such as AC-3 is
+// listed as it is, or else left out and reported. private says that other players get other variants at the same URL.
+func (r *Recording) offerAudio(all []playlist.Variant, q message.Request) (offered []playlist.Variant, private bool) {
+	if !slices.ContainsFunc(all, func(v playlist.Variant) bool { return v.Video }) {
+		return all, false
+	}
+	offered = slices.Clone(all)
+	for i, v := range offered {
+		switch {
+		case !transcoded.Required(v.Codec):
+		case q.Player.Decodes(v.Codec):
+			offered[i].Decodable, private = true, !q.Player.AsksForSource
+		default:
+			r.Host.Counts.AudioLeftOut.Add(1)
+			r.Warn("recorded audio", "audio left out of a recording's playlist: the player may not decode it", "run", r.ID,
+				"codec", transcoded.CodecName(v.Codec), "cure", "send AAC, or add ?"+message.SourceAudio+" for players that do")
+		}
+	}
+	return offered, private
+}
