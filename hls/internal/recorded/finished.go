@@ -113,7 +113,8 @@ func audio(spans []Span, of Rendition) (all []playlist.Segment) {
 }
 
 // silence returns silent segments in the format of one, for the part of lead that is after one segment and before another; nil
-// means no bound. They are gaps if the codec has no silent frame.
+// means no bound. If the codec has no silent frame they are gaps, which are
+// listed only where a discontinuity would otherwise have no segment.
 func silence(format playlist.Segment, lead []playlist.Segment, after, before *playlist.Segment) (all []playlist.Segment) {
 	units := func(at time.Duration) int64 { return hlsindex.Units(at+time.Nanosecond, format.Timescale) } // both conversions round down
 	for _, g := range lead {
@@ -127,7 +128,7 @@ func silence(format playlist.Segment, lead []playlist.Segment, after, before *pl
 		case before != nil && g.Discontinuity == before.Discontinuity:
 			to, dated = min(to, before.DTS), *before
 		}
-		if to <= from {
+		if adjoins := dated.Record != g.Record; to <= from || adjoins && !format.HasSilence {
 			continue
 		}
 		r := *format.Record
@@ -135,7 +136,11 @@ func silence(format playlist.Segment, lead []playlist.Segment, after, before *pl
 		r.Date = dated.Date + (r.Start() - dated.Start()).Milliseconds()
 		s := format
 		s.Record, s.File.Shift = &r, g.File.Shift
-		all = append(all, s.Until(&hlsindex.Record{Previous: hlsindex.Summary{End: to}}))
+		s = s.Until(&hlsindex.Record{Previous: hlsindex.Summary{End: to}})
+		if !format.HasSilence { // ffmpeg ignores EXT-X-GAP, and must not find the audio of format at the gap's URL
+			s.File.Silence = [2]int64{from, to}
+		}
+		all = append(all, s)
 	}
 	if len(all) == 1 && all[0].Duration < minSilence && (after != nil || before != nil) {
 		return nil
