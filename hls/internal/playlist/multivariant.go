@@ -18,7 +18,7 @@ type Variant struct {
 	Peak, Average int // bit/s
 	// Transcoded is its name if a transcoder makes it of the rendition in HLS; "" = it is that rendition.
 	// Decodable says that the player decodes this audio, although most need a transcoder for it.
-	Decodable bool
+	Decodable  bool
 	Transcoded string
 }
 
