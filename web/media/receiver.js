@@ -222,7 +222,8 @@ export class Receiver {
       group.close();
       return this.#owner.foreign();
     }
-    const put = sequence.begin(group.sequence, () => group.close());
+    let cancelled = false; // the loop below then ends as if the group were complete
+    const put = sequence.begin(group.sequence, () => { cancelled = true; group.close(); });
     if (!put) return group.close();
     reception.follow(group, track.timescale);
     const deliver = (/** @type {() => void} */ action) => (playing.held ? playing.held.push(action) : action());
@@ -240,7 +241,7 @@ export class Receiver {
         reception.frame(this.came, pts, payload.length, first);
         deliver(() => put(this.engine.open(rendition, payload, first, reception)));
       }
-      recent?.end(group.sequence, frames);
+      if (!cancelled) recent?.end(group.sequence, frames);
       deliver(() => put(null));
     } catch {
       // Given up: the next group goes on.

@@ -69,3 +69,19 @@ test("it ends at once for a trial that takes over, and for audio alone", async (
     assert.equal(tracks.high.over, true);
   }
 });
+
+test("a group of audio that was passed over is not kept as complete", async (t) => {
+  const { receiver, tracks, send } = await playingHigh(t), audio = { kind: "audio", name: "audio" };
+  receiver.take("audio", audio);
+  await send(audio);
+  const next = stream({ sequence: 1, received: 0, arriving: null });
+  tracks.audio.push(next);
+  next.push({ timestamp: 2000, payload: new Uint8Array(1) });
+  await calm();
+  receiver.engine.due = () => true;
+  receiver.look();
+  next.close();
+  await calm();
+  const { recent } = receiver.heard;
+  assert.deepEqual([recent.get(0).complete, recent.get(1).complete], [false, true]);
+});
