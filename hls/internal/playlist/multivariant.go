@@ -17,9 +17,9 @@ type Variant struct {
 	hlsindex.Rendition
 	Peak, Average int // bit/s
 	// Transcoded is its name if a transcoder makes it of the rendition in HLS; "" = it is that rendition.
-	// Decodable says that the player decodes this audio, although most need a transcoder for it.
-	Decodable  bool
 	Transcoded string
+	// Decodable says that the player decodes this audio, although most need a transcoder for it.
+	Decodable bool
 }
 
 // Measure returns the variant of a rendition with these segments. The sizes are those of the index, which are the same at every

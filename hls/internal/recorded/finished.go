@@ -113,8 +113,8 @@ func audio(spans []Span, of Rendition) (all []playlist.Segment) {
 }
 
 // silence returns silent segments in the format of one, for the part of lead that is after one segment and before another; nil
-// means no bound. If the codec has no silent frame they are gaps, which are
-// listed only where a discontinuity would otherwise have no segment.
+// means no bound. If the codec has no silent frame they are gaps, which are listed only where a discontinuity would otherwise
+// have no segment.
 func silence(format playlist.Segment, lead []playlist.Segment, after, before *playlist.Segment) (all []playlist.Segment) {
 	units := func(at time.Duration) int64 { return hlsindex.Units(at+time.Nanosecond, format.Timescale) } // both conversions round down
 	for _, g := range lead {
