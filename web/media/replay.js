@@ -35,7 +35,7 @@ const MOST = 1024;
 export class Replay {
   /** What the publisher's newest catalog says. @type {import("./catalogs.js").Catalog} */
   catalog = { video: [], audio: [], wall: null };
-  /** The best pictures first. @type {RecordedTrack[]} */
+  /** The best video first. Audio is in the publisher's order, since the first is the default, as it is live. @type {RecordedTrack[]} */
   tracks = [];
   /** Whether the run is over. */
   ended = false;
@@ -78,6 +78,11 @@ export class Replay {
   /** When the newest group begins, of the timelines that are followed; -Infinity: unknown. */
   get newest() {
     return Math.max(...[...this.#timelines.values()].map((timeline) => timeline.last?.time ?? -Infinity));
+  }
+
+  /** How long a group lasts, in the followed timeline that has the longest. */
+  get step() {
+    return Math.max(0, ...[...this.#timelines.values()].map((timeline) => timeline.step));
   }
 
   /** A time that the run is known to have reached. */
@@ -166,13 +171,17 @@ export class Replay {
     const { rotation, flip } = catalog.video ?? {};
     this.catalog = read({ clock: catalog.clock, dataTracks: catalog.dataTracks });
     this.ended = catalog.replay?.ended === true;
-    this.tracks = Object.entries(catalog.replay?.tracks ?? {}).slice(0, MOST).flatMap(([name, { kind, timeline, rendition, startMs, endMs }]) => {
+    const tracks = Object.entries(catalog.replay?.tracks ?? {}).slice(0, MOST).flatMap(([name, { kind, timeline, rendition, startMs, endMs }]) => {
       if (!rendition) return []; // only the MSF catalog has it
       const { video, audio } = read({ [kind]: { renditions: { [name]: rendition }, rotation, flip } }), [now] = [...video, ...audio];
       if (!now || typeof timeline !== "string" || !Number.isFinite(startMs)) return [];
       const track = this.tracks.find((t) => alike(t.rendition, now)) ?? { rendition: now }; // readers keep theirs
       return [Object.assign(track, { timeline, start: startMs, end: Number.isFinite(endMs) ? endMs : Infinity })];
-    }).sort((a, b) => bestFirst(a.rendition, b.rendition));
+    });
+    const video = tracks.filter((t) => t.rendition.kind === "video").sort((a, b) => bestFirst(a.rendition, b.rendition));
+    const audio = tracks.filter((t) => t.rendition.kind === "audio"), names = Object.keys(catalog.audio?.renditions ?? {});
+    const place = (/** @type {RecordedTrack} */ { rendition: { name } }) => (names.includes(name) ? names.indexOf(name) : names.length);
+    this.tracks = [...video, ...audio.sort((a, b) => place(a) - place(b))];
   }
 
   /** Hands on the frames of the newest group of a track of JSON, for as long as the connection lasts.

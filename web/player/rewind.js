@@ -255,8 +255,9 @@ export class Rewind {
     if (this.#pinned || this.#next) this.prepare();
     const edge = this.#edge, listed = this.#replay?.newest ?? -Infinity, { announced, edge: live } = this.#live;
     const time = edge ? edge.time + (announced === null ? 0 : now - edge.at) : -Infinity;
+    const latest = listed + (this.#replay?.step ?? 0); // timelines list where groups begin
     if (!this.playback && live !== null) this.#edge = { time: live, at: now };
-    else if (listed > this.#listed && (listed > time || listed < time - DRIFT)) this.#edge = { time: listed, at: now };
+    else if (listed > this.#listed && (listed > time || latest < time - DRIFT)) this.#edge = { time: listed, at: now };
     else if (edge) this.#edge = { time, at: now };
     this.#listed = listed;
   }

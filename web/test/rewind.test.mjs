@@ -785,3 +785,24 @@ test("a viewer who has rewound waits for the relay, since HLS would begin at liv
   assert.equal(needsHLS({ decodes: true, state: "unreachable", unreachable: 60_000, rewound: true }), false);
   assert.equal(needsHLS({ decodes: true, state: "unsupported", unreachable: 0, rewound: true }), true);
 });
+
+test("a recording has the audio tracks in the order of the live broadcast, whatever their bitrates", async () => {
+  const tracks = { audio: [0, 99], audio2: [0, 99], audio3: [0, 99] }, line = new FakeLine(1e7);
+  Object.assign(line.rates, { audio2: AUDIO / 2, audio3: 2 * AUDIO });
+  const { rewind, session, engine, pass } = await watching({ ended: false, tracks, line }, LIVE);
+  const catalog = JSON.parse(new TextDecoder().decode(session.catalog.payload));
+  session.catalogs.push(feed([json({ ...catalog, audio: { renditions: { audio2: {}, audio: {}, audio3: {} } } })], { sequence: 1 }));
+  await pass(RTT);
+  rewind.seek(61);
+  await pass(1000);
+  assert.deepEqual(rewind.playback.choices("audio").list.map((r) => r.name), ["audio2", "audio", "audio3"]);
+  assert.deepEqual(Object.keys(engine.got), ["audio2"]);
+});
+
+test("a pause late in a long group does not move the end of the seek bar back", async () => {
+  const edge = ZERO + 87_000, tracks = { video: [0, 10], audio: [0, 10] };
+  const { rewind, pass } = await watching({ ended: false, tracks, interval: 8000 }, { ...LIVE, edge, position: edge - 100 });
+  rewind.paused = true;
+  await pass(500);
+  near(rewind.seekable[1], 87.5);
+});
