@@ -173,7 +173,8 @@ func newSampleTable(t *mp4Track) *sampleTable {
 	}
 	s.allKeys = len(s.keys.Rest) == 0
 	sizes, _, _ := cmaf.FullBox(child(t.stbl, "stsz"))
-	if s.size = sizes.Uint32(); sizes.Short {
+	s.size = sizes.Uint32()
+	if sizes.Short {
 		sizes, _, _ = cmaf.FullBox(child(t.stbl, "stz2"))
 		s.sizeBits = int(min(sizes.Uint32()&0xFF, 32))
 	}

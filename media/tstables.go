@@ -124,7 +124,8 @@ func (r *tsReader) association(table []byte) {
 		} else if r.chosen != nil && same(r.chosen) {
 			p = r.chosen
 		}
-		if p.pid = uint16(f.Uint(2) & 0x1FFF); p.number != 0 && !slices.ContainsFunc(r.programs, same) { // 0 is the network's table
+		p.pid = uint16(f.Uint(2) & 0x1FFF)
+		if p.number != 0 && !slices.ContainsFunc(r.programs, same) { // 0 is the network's table
 			r.programs = append(r.programs, p)
 		}
 	}

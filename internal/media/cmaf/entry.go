@@ -75,7 +75,8 @@ func (f *Fields) enter(tag uint64) {
 			break
 		}
 	}
-	if f.Rest = f.Rest[:min(size, len(f.Rest))]; found != tag {
+	f.Rest = f.Rest[:min(size, len(f.Rest))]
+	if found != tag {
 		f.Rest = nil
 	}
 }
