@@ -120,9 +120,10 @@ func newestTimeline(ctx context.Context, runs iter.Seq[string], open Opener) (r 
 }
 
 // InTimeline returns the first of some runs that has HLS and is in the timeline with an ID, or ErrNotFound. It opens only one run
-// of each other timeline.
+// of each other timeline. A run that cannot be read matters only if no other is found.
 func InTimeline(ctx context.Context, id string, runs iter.Seq[string], open Opener) (*Recording, error) {
 	elsewhere := make(map[string]bool)
+	var fault error
 	for run := range runs {
 		if elsewhere[run] {
 			continue
@@ -134,8 +135,10 @@ func InTimeline(ctx context.Context, id string, runs iter.Seq[string], open Open
 		}
 		switch {
 		case absent(err):
-		case err != nil:
+		case err != nil && ctx.Err() != nil:
 			return nil, err
+		case err != nil:
+			fault = cmp.Or(fault, err)
 		case t.ID == id:
 			return r, nil
 		default:
@@ -144,7 +147,7 @@ func InTimeline(ctx context.Context, id string, runs iter.Seq[string], open Open
 			}
 		}
 	}
-	return nil, message.ErrNotFound
+	return nil, cmp.Or(fault, message.ErrNotFound)
 }
 
 // absent reports whether an error says that a run is not announced, or has no HLS.
