@@ -18,6 +18,9 @@ const PROBATION = 10_000;
 /** Milliseconds for which a recording on probation may stand still in all. The rule needs longer to call a line too slow. */
 const PATIENCE = 2000;
 
+/** Milliseconds within which an archive is expected to add a run that has taken over to the timeline. */
+const TAKEOVER = 10_000;
+
 /** Runs that are remembered of a broadcast. */
 const MOST = 2000;
 
@@ -26,6 +29,9 @@ const MOST = 2000;
  *   "recentAudio" | "suspended" | "paused">} Live */
 
 /** @typedef {import("../media/playback.js").Options & { run: string }} Options run: the one to play; "" = the newest */
+
+/** Where a live viewer was in a timeline, which run was live, and when.
+ * @typedef {{ timeline: string, run: string, at: number, position: number, seekable: [number, number], currentTime: number }} Place */
 
 export class Rewind {
   /** What plays in place of the live broadcast. @type {Playback | null} */
@@ -49,6 +55,8 @@ export class Rewind {
   #stalled = 0; // for how long the recording has stood still on probation
   #judged = 0; // up to when that is counted
   #resumed = -Infinity; // when a pause last ended at the live edge although there is a recording
+  #place = /** @type {Place | null} */ (null); // the last that was known
+  #bookmark = /** @type {Place | null} */ (null); // of a pause in a takeover, until the timeline goes on
   #live;
   #engine;
   #options;
@@ -70,12 +78,14 @@ export class Rewind {
 
   /** From when to when the player can seek; null: it cannot. @returns {[number, number] | null} */
   get seekable() {
+    if (this.#bookmark) return this.#bookmark.seekable;
     const span = this.#span;
     return span && [this.#seconds(span[0]), this.#seconds(span[1])];
   }
 
   /** null: there is no recording to tell it by. */
   get currentTime() {
+    if (this.#bookmark) return this.#bookmark.currentTime;
     const position = this.#position;
     return position === null ? null : this.#seconds(position);
   }
@@ -120,6 +130,8 @@ export class Rewind {
     if (!paused && this.#fallback === Infinity) [this.#fallback, this.#stalled, this.#judged] = [now + PROBATION, 0, now];
     this.#paused = paused;
     this.#held = null;
+    const takenOver = !this.playback && position === null && this.#place?.run !== this.#live.run;
+    this.#bookmark = paused && takenOver && this.#place && now - this.#place.at < TAKEOVER ? this.#place : null;
     if (this.playback) this.playback.paused = paused;
     else if (paused && onAir && position !== null) this.#pauseAt(position);
     else if (skips && !onAir && position !== null) this.#play(position); // the broadcast has ended meanwhile
@@ -174,7 +186,7 @@ export class Rewind {
 
   /** Returns whether it has left a recording. */
   seekToLive() {
-    this.#held = null;
+    this.#held = this.#bookmark = null;
     if (!this.playback && !this.#pinned) return false;
     this.moved(this.playback?.finished ?? false);
     this.playback?.close();
@@ -192,6 +204,7 @@ export class Rewind {
     const now = this.#options.clock.now(), live = this.#live;
     this.#select(now);
     this.#followEdge(now);
+    this.#keepPlace(now);
     if (live.announced !== null && !this.#pinned) this.#fresh = false;
     const span = this.#span;
     if (this.#fresh && span && (this.#pinned || this.#replay?.ended)) {
@@ -216,6 +229,23 @@ export class Rewind {
     this.playback?.close();
     this.#playing = null;
     this.#recordings.close();
+  }
+
+  /** Notes where a live viewer is. After a takeover there is no position until the archive lists the new run, so a pause in
+   * that time enters the recording only then. @param {number} now */
+  #keepPlace(now) {
+    const bookmark = this.#bookmark, position = this.#position, { announced, run } = this.#live;
+    if (bookmark) {
+      const continued = position !== null && this.#timeline === bookmark.timeline;
+      if (continued || now - bookmark.at >= TAKEOVER) this.#bookmark = null;
+      if (continued) this.#pauseAt(bookmark.position);
+      return;
+    }
+    const { seekable } = this;
+    if (this.playback || this.#paused) this.#place = null;
+    else if (announced !== null && position !== null && seekable) {
+      this.#place = { timeline: this.#timeline, run, at: now, position, seekable, currentTime: this.#seconds(position) };
+    }
   }
 
   /** Counts how long a recording on probation, or its video, stands still. A relay that is lost says nothing of the line. @param {number} now */
@@ -252,7 +282,7 @@ export class Rewind {
 
   /** Estimates how far a run has come: by the live frames, or by the timelines while there are none. @param {number} now */
   #followEdge(now) {
-    if (this.#pinned || this.#next) this.prepare();
+    if (this.#pinned || this.#next || this.#bookmark) this.prepare();
     const edge = this.#edge, listed = this.#replay?.newest ?? -Infinity, { announced, edge: live } = this.#live;
     const time = edge ? edge.time + (announced === null ? 0 : now - edge.at) : -Infinity;
     const latest = listed + (this.#replay?.step ?? 0); // timelines list where groups begin
@@ -308,6 +338,7 @@ export class Rewind {
   #play(time, hold = false) {
     if (!hold) this.moved(false);
     this.#held = hold ? time : null;
+    this.#bookmark = null;
     this.#fallback = -Infinity;
     this.#fresh = false;
     const span = this.#recordings.at(time);

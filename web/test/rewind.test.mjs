@@ -749,6 +749,43 @@ test("a viewer who has rewound plays on through a takeover, and a return that an
   assert.ok(rewind.seek(rewind.seekable[1]) && rewind.state === null);
 });
 
+/** A viewer who pauses when the standby r2 is live, and the archive does not list it yet. */
+async function pausedInTakeover(hidden) {
+  const runs = { r1: { ended: false, tracks: { video: [0, 100], audio: [0, 100] } }, r2: { ended: false } };
+  const player = await watching({ runs, spans: [["r1", 0]], hidden }, LIVE);
+  Object.assign(player.live, { run: "r2", edge: ZERO + 51_000, position: ZERO + 50_900 });
+  await player.pass(500);
+  player.rewind.paused = true;
+  Object.assign(player.live, { edge: null, position: null });
+  await player.pass(1000);
+  return player;
+}
+
+for (const [what, hidden] of [["announces", "r2"], ["lists", ""]]) {
+  test(`a pause keeps the position in a takeover, before the archive ${what} the standby`, async () => {
+    const { rewind, session, engine, pass } = await pausedInTakeover(hidden);
+    assert.deepEqual([rewind.seekable, rewind.currentTime], [[0, 200], 199.9]);
+    session.names.push({ name: "r2.hang", live: true });
+    session.list([["r1", 0, 201], ["r2", 50]]);
+    await pass(15_000);
+    assert.equal(rewind.currentTime, 199.9);
+    rewind.paused = false;
+    await pass(2000);
+    near(rewind.currentTime, 201.7, 0.5);
+    assert.equal(engine.got.video[0], 50);
+  });
+}
+
+test("a pause in a takeover ends at the live edge if the timeline does not go on", async () => {
+  for (const wait of [0, 15_000]) {
+    const { rewind, live, pass } = await pausedInTakeover("r2");
+    await pass(wait);
+    assert.equal(rewind.seekable === null, wait > 0);
+    rewind.paused = false;
+    assert.deepEqual([rewind.seekable, rewind.playback, live.paused], [null, null, false]);
+  }
+});
+
 test("a timeline estimates between its records, and leaves out what is wrong", () => {
   const timeline = new Timeline();
   timeline.add([[0, [10, 0], 0], null, ["x", [11, 0]], [20_000, [20, 0], 0], [1, [21, 0]], [30_000, [5, 0]]], true);
