@@ -19,6 +19,12 @@ const MAX_AGE = 2000, PAUSE = 500;
  * may then take, since relays send the newest first. Audio that is too late to be played would only hold up the rest. */
 const RESUME = { video: 3000, audio: 1500 }, CATCH_UP = 500;
 
+/** Milliseconds for which an audio track plays on at most, while the one that replaces it has not reached the position. */
+const HANDOVER = 3000;
+
+/** Stands in a sequence for a frame that the engine does not get. */
+const PAST = Symbol("past");
+
 /** Priorities of subscriptions. Each lower step of video gets one more, so that a trial takes only what is left. */
 const PRIORITY = { audio: 200, video: 128 };
 
@@ -26,9 +32,10 @@ const PRIORITY = { audio: 200, video: 128 };
 
 /** @typedef {{ rendition: Rendition, sequence: Sequence<any>, reception: Reception, liveness: Liveness,
  *   close: () => void, came: number, link: import("../chooser/link.js").Link | null, resumed: number, held: (() => void)[] | null,
- *   recent: RecentGroups | null, narrow: boolean }} Playing
+ *   recent: RecentGroups | null, narrow: boolean, stamp: number, from: number }} Playing
  *   came: when its last frame did; link: over which, while that subscription lasts; resumed: when a subscription began to bring
- *   what it had missed; held: what a trial has brought, until the engine takes it; recent: only of audio; narrow: see take */
+ *   what it had missed; held: what a trial has brought, until the engine takes it; recent: only of audio; narrow: see take;
+ *   stamp: the timestamp of its newest frame; from: what is held of before this timestamp is not played */
 
 /** What a receiver asks and tells the player.
  * @typedef {object} Owner
@@ -54,6 +61,7 @@ export class Receiver {
   /** The link that the last frame came over. @type {import("../chooser/link.js").Link | null} */
   delivered = null;
   #trial = /** @type {Playing | null} */ (null);
+  #nextAudio = /** @type {{ playing: Playing, since: number } | null} */ (null); // is received until it can take over
   #playing = /** @type {Playing[]} */ ([]);
   #renditions;
   #owner;
@@ -95,7 +103,7 @@ export class Receiver {
     const now = performance.now();
     for (const playing of this.#subscribed) this.#measure(now, playing);
     for (const { reception, sequence, resumed } of this.#playing) {
-      if (now - resumed >= CATCH_UP && sequence.advance((frame) => this.engine.due(frame)) > 0) reception.missed(now);
+      if (now - resumed >= CATCH_UP && sequence.advance((frame) => frame === PAST || this.engine.due(frame)) > 0) reception.missed(now);
     }
     const newest = this.newest("video");
     this.#leave((p) => p === newest || p === this.#trial || p.rendition.kind !== "video" || this.#overlaps(p, newest));
@@ -105,9 +113,9 @@ export class Receiver {
    * @param {boolean} [narrow] the line has no room for the one before to go on until this one has caught up */
   take(kind, wanted, narrow = false) {
     const engine = this.engine, now = this.newest(kind);
+    if (kind === "audio" && this.#awaitsAudio(wanted)) return;
     if (now && wanted && alike(now.rendition, wanted)) return;
-    const tried = wanted && this.#trial && alike(this.#trial.rendition, wanted) ? this.#trial : null;
-    if (tried) this.#trial = null;
+    const tried = kind === "audio" ? this.#handOverAudio() : this.#endTrial(wanted);
     const playing = tried ?? (wanted && this.#prepare(wanted));
     if (playing) playing.narrow = narrow;
     this.#leave((p) => p === this.#trial || p.rendition.kind !== kind || this.#overlaps(p, playing));
@@ -121,6 +129,38 @@ export class Receiver {
     });
   }
 
+  /** Returns the trial, if that is what is to play. @param {Rendition} [wanted] */
+  #endTrial(wanted) {
+    const trial = this.#trial;
+    if (!wanted || !trial || !alike(trial.rendition, wanted)) return null;
+    this.#trial = null;
+    return trial;
+  }
+
+  /** Receives another audio track beside the one that plays, and returns whether it has yet to reach the position. A subscription
+   * begins at the start of a group, which can be seconds ago. @param {Rendition} [wanted] */
+  #awaitsAudio(wanted) {
+    const now = performance.now(), { heard } = this, other = this.#nextAudio?.playing;
+    if (other && !(wanted && alike(other.rendition, wanted))) this.#leave((p) => p !== other);
+    if (!wanted || !heard || heard.rendition.name === wanted.name || !this.#renditions.decodes(wanted)) return false;
+    if (now - heard.came >= PAUSE) return false;
+    if (!this.#nextAudio) {
+      this.#nextAudio = { playing: { ...this.#prepare(wanted), held: [] }, since: now };
+      this.#subscribe(this.#nextAudio.playing);
+    }
+    const { playing, since } = this.#nextAudio;
+    playing.from = heard.stamp - this.engine.behind;
+    return playing.stamp < playing.from && now - since < HANDOVER;
+  }
+
+  /** Returns the audio track that has waited to take over, if there is one. The engine gets no more of the one before. */
+  #handOverAudio() {
+    const next = this.#nextAudio?.playing;
+    this.#nextAudio = null;
+    if (next) this.heard?.sequence.close();
+    return next;
+  }
+
   /** Whether a rendition goes on beside the one that replaces it. On a narrow line it does so until that begins to arrive: what
    * comes before is in the line's queue anyway, and shortens the freeze. @param {Playing} before @param {Playing} [next] */
   #overlaps(before, next) {
@@ -130,12 +170,12 @@ export class Receiver {
 
   /** @param {Rendition} rendition @returns {Playing} */
   #prepare(rendition) {
-    const engine = this.engine, sequence = new Sequence((frame) => engine.put(rendition, frame));
+    const engine = this.engine, sequence = new Sequence((frame) => { if (frame !== PAST) engine.put(rendition, frame); });
     const liveness = new Liveness((signal) => this.#awaitSource(rendition, sequence.newest, signal));
     const recent = rendition.kind === "audio" ? new RecentGroups() : null;
     return {
       rendition, sequence, reception: new Reception(), liveness, recent,
-      close() {}, came: -Infinity, link: null, resumed: -Infinity, held: null, narrow: false,
+      close() {}, came: -Infinity, link: null, resumed: -Infinity, held: null, narrow: false, stamp: -Infinity, from: -Infinity,
     };
   }
 
@@ -160,10 +200,11 @@ export class Receiver {
     const { held } = playing;
     playing.held = null;
     if (this.#playing.includes(playing)) for (const deliver of held ?? []) deliver();
+    playing.from = -Infinity;
   }
 
   get #subscribed() {
-    return this.#trial ? [...this.#playing, this.#trial] : this.#playing;
+    return [...this.#playing, this.#trial, this.#nextAudio?.playing].filter((p) => p !== null && p !== undefined);
   }
 
   /** Ends all subscriptions but some. @param {(playing: Playing) => boolean} stays */
@@ -171,6 +212,7 @@ export class Receiver {
     const leaving = this.#subscribed.filter((p) => !stays(p));
     this.#playing = this.#playing.filter((p) => !leaving.includes(p));
     if (this.#trial && leaving.includes(this.#trial)) this.#trial = null;
+    if (this.#nextAudio && leaving.includes(this.#nextAudio.playing)) this.#nextAudio = null;
     for (const playing of leaving) {
       playing.close();
       playing.liveness.reset();
@@ -238,8 +280,10 @@ export class Receiver {
         recent?.add(group.sequence, frames, payload);
         const pts = (timestamp / track.timescale) * 1000, first = frames++ === 0;
         this.stamp = Math.max(this.stamp ?? 0, pts);
+        playing.stamp = Math.max(playing.stamp, pts);
         reception.frame(this.came, pts, payload.length, first);
-        deliver(() => put(this.engine.open(rendition, payload, first, reception)));
+        // The engine would take frames of the past for late ones, and hold up audio and video to wait for their like.
+        deliver(() => put(pts < playing.from ? PAST : this.engine.open(rendition, payload, first, reception)));
       }
       if (!cancelled) recent?.end(group.sequence, frames);
       deliver(() => put(null));

@@ -38,7 +38,7 @@ async function playingHigh(t) {
   }
   receiver.take("video", HIGH);
   await send(HIGH);
-  return { receiver, tracks, shown, send };
+  return { receiver, tracks, groups, shown, send };
 }
 
 test("on a narrow line the rendition before is shown until the next begins to arrive, and no longer", async (t) => {
@@ -84,4 +84,63 @@ test("a group of audio that was passed over is not kept as complete", async (t) 
   await calm();
   const { recent } = receiver.heard;
   assert.deepEqual([recent.get(0).complete, recent.get(1).complete], [false, true]);
+});
+
+const ENGLISH = { kind: "audio", name: "en" }, GERMAN = { kind: "audio", name: "de" };
+
+/** A receiver that plays ENGLISH 200 ms behind its newest frame, 7 s into a group, when the viewer chooses GERMAN. */
+async function choosingGerman(t) {
+  const clock = { now: 0 };
+  t.mock.method(performance, "now", () => clock.now);
+  const { receiver, tracks, groups } = await playingHigh(t), heard = [];
+  Object.assign(receiver.engine, {
+    behind: 200,
+    open: ({ name }, payload) => `${name} ${payload[0] * 100}`,
+    put: (_rendition, frame) => heard.push(frame),
+  });
+  async function send({ name }, from, to = from) {
+    await calm();
+    for (let timestamp = from; timestamp <= to; timestamp += 100) groups[name].push({ timestamp, payload: Uint8Array.of(timestamp / 100) });
+    await calm();
+  }
+  async function choose(rendition) {
+    receiver.look();
+    receiver.take("audio", rendition);
+    await calm();
+  }
+  await choose(ENGLISH);
+  await send(ENGLISH, 7000);
+  await choose(GERMAN);
+  return { clock, receiver, tracks, heard, send, choose };
+}
+
+test("another language takes over at the position, and the engine gets nothing of its past", async (t) => {
+  const { tracks, heard, send, choose } = await choosingGerman(t);
+  await send(GERMAN, 0, 6000);
+  await send(ENGLISH, 7100);
+  await choose(GERMAN);
+  assert.deepEqual([heard, tracks.en.over], [["en 7000", "en 7100"], false]);
+  await send(GERMAN, 6100, 7100);
+  await choose(GERMAN);
+  await send(ENGLISH, 7200);
+  await send(GERMAN, 7200);
+  assert.deepEqual([heard.slice(2), tracks.en.over], [["de 6900", "de 7000", "de 7100", "de 7200"], true]);
+});
+
+test("a language that has not taken over is left when the viewer goes back, or the player stops", async (t) => {
+  for (const wanted of [ENGLISH, undefined]) {
+    const { tracks, choose } = await choosingGerman(t);
+    await choose(wanted);
+    assert.deepEqual([tracks.en.over, tracks.de.over], [!wanted, true]);
+  }
+});
+
+test("a language that does not reach the position takes over all the same, after a while or when the other stops", async (t) => {
+  for (const [wait, flows] of [[3000, true], [500, false]]) {
+    const { clock, receiver, send, choose } = await choosingGerman(t);
+    clock.now += wait;
+    if (flows) await send(ENGLISH, 7100);
+    await choose(GERMAN);
+    assert.deepEqual(receiver.playing.map((p) => p.rendition), [HIGH, GERMAN]);
+  }
 });
