@@ -3,9 +3,10 @@ export const TICK: 100;
 /** @typedef {import("./catalog.js").Rendition} Rendition */
 /** @typedef {{ rendition: Rendition, sequence: Sequence<any>, reception: Reception, liveness: Liveness,
  *   close: () => void, came: number, link: import("../chooser/link.js").Link | null, resumed: number, held: (() => void)[] | null,
- *   recent: RecentGroups | null, narrow: boolean }} Playing
+ *   recent: RecentGroups | null, narrow: boolean, stamp: number, from: number }} Playing
  *   came: when its last frame did; link: over which, while that subscription lasts; resumed: when a subscription began to bring
- *   what it had missed; held: what a trial has brought, until the engine takes it; recent: only of audio; narrow: see take */
+ *   what it had missed; held: what a trial has brought, until the engine takes it; recent: only of audio; narrow: see take;
+ *   stamp: the timestamp of its newest frame; from: what is held of before this timestamp is not played */
 /** What a receiver asks and tells the player.
  * @typedef {object} Owner
  * @property {() => number} buffer the least that the jitter buffer holds, in milliseconds
@@ -58,7 +59,8 @@ export class Receiver {
 export type Rendition = import("./catalog.js").Rendition;
 /**
  * came: when its last frame did; link: over which, while that subscription lasts; resumed: when a subscription began to bring
- * what it had missed; held: what a trial has brought, until the engine takes it; recent: only of audio; narrow: see take
+ * what it had missed; held: what a trial has brought, until the engine takes it; recent: only of audio; narrow: see take;
+ * stamp: the timestamp of its newest frame; from: what is held of before this timestamp is not played
  */
 export type Playing = {
     rendition: Rendition;
@@ -72,6 +74,8 @@ export type Playing = {
     held: (() => void)[] | null;
     recent: RecentGroups | null;
     narrow: boolean;
+    stamp: number;
+    from: number;
 };
 /**
  * What a receiver asks and tells the player.

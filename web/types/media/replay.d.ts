@@ -11,7 +11,7 @@ export class Replay {
     constructor(run: string, clock: Pick<typeof import("../chooser/clock.js").clock, "sleep">, changed: () => void);
     /** What the publisher's newest catalog says. @type {import("./catalogs.js").Catalog} */
     catalog: import("./catalogs.js").Catalog;
-    /** The best pictures first. @type {RecordedTrack[]} */
+    /** The best video first. Audio is in the publisher's order, since the first is the default, as it is live. @type {RecordedTrack[]} */
     tracks: RecordedTrack[];
     /** Whether the run is over. */
     ended: boolean;
@@ -23,6 +23,8 @@ export class Replay {
     get connection(): Connection;
     /** When the newest group begins, of the timelines that are followed; -Infinity: unknown. */
     get newest(): number;
+    /** How long a group lasts, in the followed timeline that has the longest. */
+    get step(): number;
     /** A time that the run is known to have reached. */
     get reached(): number;
     /** A track's timeline, which is empty until it has arrived. It is followed from the first call on: it can be megabytes.
