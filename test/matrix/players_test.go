@@ -37,7 +37,7 @@ func TestPlayers(t *testing.T) {
 		}, true},
 		{liveHLS, "hls.js", func(t *testing.T, b *broadcast) []playback { return p.playHLS(t, b, b.livePlaylist(t), -1) }, true},
 		{recordedHLS, "hls.js", func(t *testing.T, b *broadcast) []playback { return p.playHLS(t, b, b.recordedPlaylist(t), -1) }, true},
-		{recordedHLS, "GStreamer", func(t *testing.T, b *broadcast) []playback { return readGStreamer(t, b.recordedPlaylist(t)) }, false},
+		{recordedHLS, "GStreamer", func(t *testing.T, b *broadcast) []playback { return readGStreamer(t, b) }, false},
 	}
 	for some := range slices.Chunk(round(t, len(ways)-1), atOnce) {
 		t.Run("from "+some[0].event.name, func(t *testing.T) { play(t, some, readers) })
@@ -120,12 +120,15 @@ func needLibav(t *testing.T) {
 }
 
 // readGStreamer decodes with what playbin3 uses, and keeps the raw media with its running times.
-func readGStreamer(t *testing.T, url string) []playback {
+func readGStreamer(t *testing.T, b *broadcast) []playback {
 	const queue = "queue max-size-time=0 max-size-buffers=0"
-	cmd := exec.Command(testproc.Tool(t, "gst-launch-1.0"), strings.Fields("-q uridecodebin3 name=in uri="+url+
-		" in. ! videoconvert ! videoscale ! video/x-raw,format=I420,width=64,height=32 ! capssetter replace=true"+
-		" caps=video/x-raw,format=I420,width=64,height=32,framerate=25/1 ! "+queue+" ! matroskamux name=out ! filesink location=raw.mkv"+
-		" in. ! audioconvert ! audio/x-raw,format=S16LE,channels=1 ! "+queue+" ! out.")...)
+	pipeline := "-q uridecodebin3 name=in uri=" + b.recordedPlaylist(t) +
+		" in. ! videoconvert ! videoscale ! video/x-raw,format=I420,width=64,height=32 ! capssetter replace=true" +
+		" caps=video/x-raw,format=I420,width=64,height=32,framerate=25/1 ! " + queue + " ! matroskamux name=out ! filesink location=raw.mkv"
+	if slices.ContainsFunc(b.takes, func(k take) bool { return k.codec(false) != "" }) { // a branch without input never ends
+		pipeline += " in. ! audioconvert ! audio/x-raw,format=S16LE,channels=1 ! " + queue + " ! out."
+	}
+	cmd := exec.Command(testproc.Tool(t, "gst-launch-1.0"), strings.Fields(pipeline)...)
 	cmd.Dir = t.ArtifactDir()
 	gst := testproc.Start(t, "GStreamer", cmd)
 	gst.Succeed(t)
