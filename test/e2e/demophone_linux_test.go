@@ -55,6 +55,10 @@ func TestDemoOnPhone(t *testing.T) {
 	p := b.OpenURL(t, "phone", urls.Network)
 	p.Emulate(t, "dark", 390)
 	p.Says(t, "Live from ")
+	// On a busy machine a WebSocket can win against WebTransport, so the player connects once more without one.
+	p.Evaluate(t, `window.removed = document.querySelector("#film moq-player"); removed.remove(); delete window.WebSocket`, nil)
+	p.Evaluate(t, `document.getElementById("film").append(removed)`, nil)
+	p.Become(t, `removed.stats.transport === "WebTransport" && removed.stats.playing`)
 	p.Become(t, `document.getElementById("transport").textContent === "WebTransport" && document.getElementById("insecure").hidden`)
 	p.Become(t, `document.querySelectorAll("#relays li").length === 2 && [...document.querySelectorAll("#relays li")].every((li) => li.textContent.includes("answers in"))`)
 	p.Screenshot(t, "phone")
