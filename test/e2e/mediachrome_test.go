@@ -50,9 +50,14 @@ func TestPlayerInMediaChrome(t *testing.T) {
 	const live = player + `.state === "live" && says("mediatimeislive") !== null && says("mediapaused") === null`
 	p.Become(t, live+` && says("mediastreamtype") === "live" && says("medialoading") === null && says("mediabuffered") !== null`)
 
+	// media-chrome closes its menu when the video's size changes, so the player may not step down by itself meanwhile.
+	p.Become(t, player+`.videoRenditions.length === 2`)
+	p.Evaluate(t, player+`.videoRenditions.selectedIndex = 0`, nil)
+	const menuHeight = `document.querySelector("media-rendition-menu").mediaHeight`
+	p.Become(t, menuHeight+` === 96 && says("mediarenditionselected") === `+player+`.videoRenditions[0].id`)
 	p.Click(t, "media-rendition-menu-button")
-	p.Click(t, `media-rendition-menu media-chrome-menu-item:has-text("48p"):not(:has-text("Auto"))`)
-	p.Become(t, player+`.videoHeight === 48 && says("mediarenditionselected") === `+player+`.videoRenditions[1].id`)
+	p.Click(t, `media-rendition-menu media-chrome-menu-item:has-text("48p")`)
+	p.Become(t, menuHeight+` === 48 && `+player+`.videoHeight === 48 && says("mediarenditionselected") === `+player+`.videoRenditions[1].id`)
 	p.Click(t, "media-rendition-menu-button")
 	p.Click(t, `media-rendition-menu media-chrome-menu-item:has-text("Auto")`)
 	p.Become(t, player+`.videoRenditions.selectedIndex === -1 && says("mediarenditionselected") === null`)

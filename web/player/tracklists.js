@@ -52,7 +52,13 @@ export class TrackLists {
   }
 }
 
-/** What is behind a list. At most one entry is chosen, and an entry stays the same object for as long as its fields do. */
+/** An entry stays the same object for as long as this text does. The bitrate is left out: publishers revise it as they measure,
+ * and media-chrome closes an open menu when an entry is replaced. @param {{ id: string }} fields */
+function identityOf(fields) {
+  return JSON.stringify({ ...fields, bitrate: undefined });
+}
+
+/** What is behind a list. At most one entry is chosen. */
 class Model {
   entries = /** @type {{ id: string }[]} */ ([]);
   /** The indexes of the entry that is chosen, and of the one that plays; -1 = none. */
@@ -61,7 +67,7 @@ class Model {
   /** What the page gets. @type {EventTarget} */
   view;
   choose;
-  #byFields = /** @type {Map<string, { id: string }>} */ (new Map());
+  #byIdentity = /** @type {Map<string, { id: string }>} */ (new Map());
   #noun;
   #Entry;
 
@@ -98,11 +104,11 @@ class Model {
    * @param {{ id: string }[]} descriptions the fields of each entry @param {number} chosen */
   update(descriptions, chosen) {
     const before = this.entries, chosenBefore = before[this.chosen];
-    this.#byFields = new Map(descriptions.map((fields) => {
-      const key = JSON.stringify(fields);
-      return [key, this.#byFields.get(key) ?? Object.assign(new this.#Entry(this), fields)];
+    this.#byIdentity = new Map(descriptions.map((fields) => {
+      const identity = identityOf(fields), entry = this.#byIdentity.get(identity) ?? new this.#Entry(this);
+      return [identity, Object.assign(entry, fields)];
     }));
-    this.entries = [...this.#byFields.values()];
+    this.entries = [...this.#byIdentity.values()];
     this.chosen = chosen;
     Object.assign(this.view, this.entries);
     for (let i = this.entries.length; i < before.length; i++) Reflect.deleteProperty(this.view, i);

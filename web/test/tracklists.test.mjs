@@ -37,6 +37,15 @@ test("renditions come and go, and those that stay are the same objects", async (
   assert.deepEqual([list.length, 0 in list, list.getRenditionById("360p")], [0, false, null]);
 });
 
+test("a new bitrate does not replace a rendition, which would close an open menu", async () => {
+  const { lists: { videoRenditions: list }, update } = setUp();
+  await update({ video: { list: [video(360)], now: 0 }, selected: 0 });
+  const [first] = list;
+  assert.deepEqual(await update({ video: { list: [{ ...video(360), bitrate: 800_000 }], now: 0 }, selected: 0 }), []);
+  assert.deepEqual([list[0] === first, first.bitrate, first.selected], [true, 800_000, true]);
+  assert.deepEqual(await update({ video: { list: [{ ...video(360), width: 480 }], now: 0 } }), ["removerendition 360p", "addrendition 360p", "change"]);
+});
+
 test("a rendition is chosen by its index or its entry, and anything else is automatic", async () => {
   const { lists: { videoRenditions: list }, calls, update } = setUp();
   await update({ video: { list: [video(720), video(360)], now: 0 }, selected: 0 });
