@@ -33,6 +33,12 @@ const MOST = 2000;
 /** Where a live viewer was in a timeline, which run was live, and when.
  * @typedef {{ timeline: string, run: string, at: number, position: number, seekable: [number, number], currentTime: number }} Place */
 
+/** Returns a place at another time within its seekable range. @param {Place} place @param {number} seconds @returns {Place} */
+function movedTo(place, seconds) {
+  const [start, end] = place.seekable, currentTime = Math.min(Math.max(seconds, start), end);
+  return { ...place, currentTime, position: place.position + (currentTime - place.currentTime) * 1000 };
+}
+
 export class Rewind {
   /** What plays in place of the live broadcast. @type {Playback | null} */
   playback = null;
@@ -55,8 +61,8 @@ export class Rewind {
   #stalled = 0; // for how long the recording has stood still on probation
   #judged = 0; // up to when that is counted
   #resumed = -Infinity; // when a pause last ended at the live edge although there is a recording
-  #place = /** @type {Place | null} */ (null); // the last that was known
-  #bookmark = /** @type {Place | null} */ (null); // of a pause in a takeover, until the timeline goes on
+  #place = /** @type {Place | null} */ (null); // the last known live position
+  #bookmark = /** @type {Place | null} */ (null); // where a pause during a takeover will resume
   #live;
   #engine;
   #options;
@@ -172,6 +178,11 @@ export class Rewind {
 
   /** Returns whether it seeks. Before anything has played, it sets where a recording begins. @param {number} seconds */
   seek(seconds) {
+    if (this.#bookmark) {
+      this.moved(false);
+      this.#bookmark = movedTo(this.#bookmark, seconds);
+      return true;
+    }
     const span = this.#span, time = Number(this.#origin) + seconds * 1000;
     if (!span) {
       this.#start = seconds;

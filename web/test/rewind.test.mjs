@@ -776,6 +776,19 @@ for (const [what, hidden] of [["announces", "r2"], ["lists", ""]]) {
   });
 }
 
+test("a seek during a pause in a takeover sets where playback resumes", async () => {
+  const { rewind, session, pass } = await pausedInTakeover("r2");
+  for (const [seconds, expected] of [[-5, 0], [500, 200], [60, 60]]) {
+    assert.deepEqual([rewind.seek(seconds), rewind.currentTime], [true, expected]);
+  }
+  session.names.push({ name: "r2.hang", live: true });
+  session.list([["r1", 0, 201], ["r2", 50]]);
+  await pass(2000);
+  rewind.paused = false;
+  await pass(2000);
+  near(rewind.currentTime, 61.8, 0.5);
+});
+
 test("a pause in a takeover ends at the live edge if the timeline does not go on", async () => {
   for (const wait of [0, 15_000]) {
     const { rewind, live, pass } = await pausedInTakeover("r2");
