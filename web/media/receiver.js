@@ -32,10 +32,11 @@ const PRIORITY = { audio: 200, video: 128 };
 
 /** @typedef {{ rendition: Rendition, sequence: Sequence<any>, reception: Reception, liveness: Liveness,
  *   close: () => void, came: number, link: import("../chooser/link.js").Link | null, resumed: number, held: (() => void)[] | null,
- *   recent: RecentGroups | null, narrow: boolean, stamp: number, from: number }} Playing
+ *   recent: RecentGroups | null, narrow: boolean, stamp: number, from: number, released: number }} Playing
  *   came: when its last frame did; link: over which, while that subscription lasts; resumed: when a subscription began to bring
  *   what it had missed; held: what a trial has brought, until the engine takes it; recent: only of audio; narrow: see take;
- *   stamp: the timestamp of its newest frame; from: what is held of before this timestamp is not played */
+ *   stamp: the timestamp of its newest frame; from: frames before this timestamp are dropped, see isPast;
+ *   released: when the engine took what was held */
 
 /** What a receiver asks and tells the player.
  * @typedef {object} Owner
@@ -45,6 +46,12 @@ const PRIORITY = { audio: 200, video: 128 };
  * @property {(kind: "video" | "audio") => void} begin another rendition is about to play
  * @property {(rendition: Rendition) => void} reject the engine does not decode it
  * @property {() => void} foreign a group of another publisher has come */
+
+/** Whether a frame precedes the position at which its track took over. The engine would treat it as late, and grow the jitter buffer.
+ * A track that has not reached that position within HANDOVER is played as it comes. @param {Playing} playing @param {number} pts */
+function isPast({ from, released }, pts) {
+  return pts < from && performance.now() - released < HANDOVER;
+}
 
 export class Receiver {
   /** The newest session, its link, and the path of the broadcast in it.
@@ -113,7 +120,7 @@ export class Receiver {
    * @param {boolean} [narrow] the line has no room for the one before to go on until this one has caught up */
   take(kind, wanted, narrow = false) {
     const engine = this.engine, now = this.newest(kind);
-    if (kind === "audio" && this.#awaitsAudio(wanted)) return;
+    if (kind === "audio" && this.#preloadAudio(wanted)) return;
     if (now && wanted && alike(now.rendition, wanted)) return;
     const tried = kind === "audio" ? this.#handOverAudio() : this.#endTrial(wanted);
     const playing = tried ?? (wanted && this.#prepare(wanted));
@@ -125,6 +132,7 @@ export class Receiver {
     this.#owner.begin(kind);
     engine.begin(rendition).then(() => (tried ? this.#release(playing) : this.#subscribe(playing)), (err) => {
       console.warn(`track "${rendition.name}":`, err.message);
+      playing.close();
       if (this.#playing.includes(playing)) this.#owner.reject(rendition);
     });
   }
@@ -139,7 +147,7 @@ export class Receiver {
 
   /** Receives another audio track beside the one that plays, and returns whether it has yet to reach the position. A subscription
    * begins at the start of a group, which can be seconds ago. @param {Rendition} [wanted] */
-  #awaitsAudio(wanted) {
+  #preloadAudio(wanted) {
     const now = performance.now(), { heard } = this, other = this.#nextAudio?.playing;
     if (other && !(wanted && alike(other.rendition, wanted))) this.#leave((p) => p !== other);
     if (!wanted || !heard || heard.rendition.name === wanted.name || !this.#renditions.decodes(wanted)) return false;
@@ -175,7 +183,8 @@ export class Receiver {
     const recent = rendition.kind === "audio" ? new RecentGroups() : null;
     return {
       rendition, sequence, reception: new Reception(), liveness, recent,
-      close() {}, came: -Infinity, link: null, resumed: -Infinity, held: null, narrow: false, stamp: -Infinity, from: -Infinity,
+      close() {}, came: -Infinity, link: null, resumed: -Infinity, held: null, narrow: false,
+      stamp: -Infinity, from: -Infinity, released: Infinity,
     };
   }
 
@@ -199,8 +208,8 @@ export class Receiver {
   #release(playing) {
     const { held } = playing;
     playing.held = null;
+    playing.released = performance.now();
     if (this.#playing.includes(playing)) for (const deliver of held ?? []) deliver();
-    playing.from = -Infinity;
   }
 
   get #subscribed() {
@@ -282,8 +291,7 @@ export class Receiver {
         this.stamp = Math.max(this.stamp ?? 0, pts);
         playing.stamp = Math.max(playing.stamp, pts);
         reception.frame(this.came, pts, payload.length, first);
-        // The engine would take frames of the past for late ones, and hold up audio and video to wait for their like.
-        deliver(() => put(pts < playing.from ? PAST : this.engine.open(rendition, payload, first, reception)));
+        deliver(() => put(isPast(playing, pts) ? PAST : this.engine.open(rendition, payload, first, reception)));
       }
       if (!cancelled) recent?.end(group.sequence, frames);
       deliver(() => put(null));

@@ -22,7 +22,7 @@ async function playingHigh(t) {
   const tracks = {}, groups = {}, shown = [], renditions = new Renditions();
   renditions.source.video = [HIGH, LOW];
   const engine = { async begin() {}, open: () => [], put: ({ name }) => shown.push(name), needs: (r) => r === HIGH, due: () => false, forget() {} };
-  const receiver = new Receiver(engine, renditions, { buffer: () => 0, stopped: () => false, came() {}, begin() {} });
+  const receiver = new Receiver(engine, renditions, { buffer: () => 0, stopped: () => false, came() {}, begin() {}, reject() {} });
   async function subscribe(_broadcast, name) {
     tracks[name] = stream({ timescale: 1000 });
     tracks[name].push(groups[name] = stream({ sequence: 0, received: 0, arriving: null }));
@@ -143,4 +143,24 @@ test("a language that does not reach the position takes over all the same, after
     await choose(GERMAN);
     assert.deepEqual(receiver.playing.map((p) => p.rendition), [HIGH, GERMAN]);
   }
+});
+
+test("a language that takes over early still withholds its past, unless it never catches up", async (t) => {
+  const { clock, heard, send, choose } = await choosingGerman(t);
+  clock.now += 500;
+  await choose(GERMAN);
+  await send(GERMAN, 0, 3000);
+  assert.deepEqual(heard, ["en 7000"]);
+  clock.now += 3000;
+  await send(GERMAN, 3100);
+  assert.deepEqual(heard, ["en 7000", "de 3100"]);
+});
+
+test("a language that the engine refuses is not received any further", async (t) => {
+  const { receiver, tracks, send, choose } = await choosingGerman(t);
+  t.mock.method(console, "warn", () => {});
+  receiver.engine.begin = () => Promise.reject(new Error("too many channels"));
+  await send(GERMAN, 0, 7000);
+  await choose(GERMAN);
+  assert.equal(tracks.de.over, true);
 });
