@@ -58,6 +58,12 @@ function identityOf(fields) {
   return JSON.stringify({ ...fields, bitrate: undefined });
 }
 
+/** Whether the entries that two lists share are in a different order. @param {object[]} before @param {object[]} after */
+function reordered(before, after) {
+  const kept = before.filter((entry) => after.includes(entry));
+  return after.filter((entry) => before.includes(entry)).some((entry, i) => entry !== kept[i]);
+}
+
 /** What is behind a list. At most one entry is chosen. */
 class Model {
   entries = /** @type {{ id: string }[]} */ ([]);
@@ -114,7 +120,7 @@ class Model {
     for (let i = this.entries.length; i < before.length; i++) Reflect.deleteProperty(this.view, i);
     for (const entry of before) if (!this.entries.includes(entry)) this.#tell(`remove${this.#noun}`, entry);
     for (const entry of this.entries) if (!before.includes(entry)) this.#tell(`add${this.#noun}`, entry);
-    if (this.entries[chosen] !== chosenBefore) this.#tell("change");
+    if (this.entries[chosen] !== chosenBefore || reordered(before, this.entries)) this.#tell("change");
   }
 
   /** Sends an event once the update is complete. @param {string} type @param {object} [entry] */

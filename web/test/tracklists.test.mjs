@@ -46,6 +46,12 @@ test("a new bitrate does not replace a rendition, which would close an open menu
   assert.deepEqual(await update({ video: { list: [{ ...video(360), width: 480 }], now: 0 } }), ["removerendition 360p", "addrendition 360p", "change"]);
 });
 
+test("renditions that change places are a change", async () => {
+  const { update } = setUp(), pair = [video(360), { ...video(360), name: "other" }];
+  await update({ video: { list: pair, now: 0 } });
+  assert.deepEqual(await update({ video: { list: pair.toReversed(), now: 1 } }), ["change"]);
+});
+
 test("a rendition is chosen by its index or its entry, and anything else is automatic", async () => {
   const { lists: { videoRenditions: list }, calls, update } = setUp();
   await update({ video: { list: [video(720), video(360)], now: 0 }, selected: 0 });
