@@ -1,20 +1,5 @@
 /** Milliseconds: how often the player looks for what is late. */
 export const TICK: 100;
-/** @typedef {import("./catalog.js").Rendition} Rendition */
-/** @typedef {{ rendition: Rendition, sequence: Sequence<any>, reception: Reception, liveness: Liveness,
- *   close: () => void, came: number, link: import("../chooser/link.js").Link | null, resumed: number, held: (() => void)[] | null,
- *   recent: RecentGroups | null, narrow: boolean, stamp: number, from: number }} Playing
- *   came: when its last frame did; link: over which, while that subscription lasts; resumed: when a subscription began to bring
- *   what it had missed; held: what a trial has brought, until the engine takes it; recent: only of audio; narrow: see take;
- *   stamp: the timestamp of its newest frame; from: what is held of before this timestamp is not played */
-/** What a receiver asks and tells the player.
- * @typedef {object} Owner
- * @property {() => number} buffer the least that the jitter buffer holds, in milliseconds
- * @property {() => boolean} stopped no frame is wanted
- * @property {(bytes: number) => void} came a frame has arrived
- * @property {(kind: "video" | "audio") => void} begin another rendition is about to play
- * @property {(rendition: Rendition) => void} reject the engine does not decode it
- * @property {() => void} foreign a group of another publisher has come */
 export class Receiver {
     /** @param {import("./film.js").Engine} engine @param {import("./renditions.js").Renditions} renditions @param {Owner} owner */
     constructor(engine: import("./film.js").Engine, renditions: import("./renditions.js").Renditions, owner: Owner);
@@ -60,7 +45,8 @@ export type Rendition = import("./catalog.js").Rendition;
 /**
  * came: when its last frame did; link: over which, while that subscription lasts; resumed: when a subscription began to bring
  * what it had missed; held: what a trial has brought, until the engine takes it; recent: only of audio; narrow: see take;
- * stamp: the timestamp of its newest frame; from: what is held of before this timestamp is not played
+ * stamp: the timestamp of its newest frame; from: frames before this timestamp are dropped, see isPast;
+ * released: when the engine took what was held
  */
 export type Playing = {
     rendition: Rendition;
@@ -76,6 +62,7 @@ export type Playing = {
     narrow: boolean;
     stamp: number;
     from: number;
+    released: number;
 };
 /**
  * What a receiver asks and tells the player.

@@ -1,9 +1,3 @@
-/** What it needs of the live broadcast.
- * @typedef {Pick<import("../media/film.js").Film, "announced" | "ended" | "run" | "edge" | "position" | "qualities" | "substituted" |
- *   "recentAudio" | "suspended" | "paused">} Live */
-/** @typedef {import("../media/playback.js").Options & { run: string }} Options run: the one to play; "" = the newest */
-/** Where a live viewer was in a timeline, which run was live, and when.
- * @typedef {{ timeline: string, run: string, at: number, position: number, seekable: [number, number], currentTime: number }} Place */
 export class Rewind {
     /** @param {Live} live @param {import("../media/film.js").Engine} engine @param {Options} options */
     constructor(live: Live, engine: import("../media/film.js").Engine, options: Options);
