@@ -153,12 +153,15 @@ func ToFile(t *testing.T, name string, cmd *exec.Cmd) (p *Process, path string) 
 	return Start(t, name, cmd), file.Name()
 }
 
+// Pipe returns a pipe whose writing end stays open until the caller closes it or the test ends. The garbage collector closes
+// a file that nobody refers to, which would end the reader's input at a random time.
 func Pipe(t *testing.T) (out, in *os.File) {
 	t.Helper()
 	out, in, err := os.Pipe()
 	if err != nil {
 		t.Fatal(err)
 	}
+	t.Cleanup(func() { _ = in.Close() }) // the caller may have closed it
 	return out, in
 }
 
