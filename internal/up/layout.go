@@ -80,6 +80,7 @@ func (p *layout) layers() map[string]plan.Layers {
 	web := p.webURL(p.Port)
 	add(plan.ControlPart, p.Control, shared.Control(plan.Control{
 		Listen: p.inner.api, Internal: p.inner.internal[plan.ControlPart], PublicURL: web, RelayFingerprint: p.pin,
+		Postgres: p.usesPostgres(),
 	}))
 	all[plan.ControlPart].Defaults["hls_with_seats"] = false
 	all[plan.ControlPart].Defaults["account.transcoding"] = false

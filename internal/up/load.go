@@ -83,7 +83,7 @@ func overriding(flags map[string]string, file string) (found []string) {
 // take completes the settings, and reports what is wrong with them or with the files that follow from them. A member
 // is judged like a server, so that one settings file can serve both.
 func (p *layout) take(s *Settings) config.Problems {
-	found := s.complete(p.folder.Path("acme"))
+	found := append(s.complete(p.folder.Path("acme")), s.checkStore()...)
 	if p.Settings = *s; found != nil {
 		return found
 	}

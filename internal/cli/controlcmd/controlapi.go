@@ -20,7 +20,7 @@ func (c *fleetCall) open() (*controlapi.Client, error) {
 	}
 	file := cmp.Or(c.key, config.Unwrap(os.Getenv(operatorKeyFile)))
 	if (c.state != "" || file == "") && !c.flags.Given("api") {
-		if folder, err := state.Find(c.state); err == nil && (c.state != "" || folder.Has(state.Store)) {
+		if folder, err := state.Find(c.state); err == nil && (c.state != "" || folder.HoldsServer()) {
 			return folder.API()
 		}
 	}

@@ -25,14 +25,18 @@ type Control struct {
 	Listen, Internal string
 	PublicURL        string
 	RelayFingerprint string // the SHA-256 by which clients trust the relays' certificate; "" = they use authorities
+	Postgres         bool   // whether the user's settings name the store; otherwise it is a file in the folder
 }
 
 // Control returns the settings of the control API.
 func (p Plan) Control(c Control) Layers {
 	fixed := Values{
 		"listen": c.Listen, "public_url": c.PublicURL, "trusted_proxies": []string{loopback}, "tls": nil,
-		"fleet_file": filepath.Join(p.RunDir, "fleet.json"), "store": p.Folder.Path(state.Store), "store_file": nil,
+		"fleet_file": filepath.Join(p.RunDir, "fleet.json"),
 		"meter_key_file": p.Folder.Path(state.MeterKey), "operator_key_file": p.Folder.Path(state.OperatorKey),
+	}
+	if !c.Postgres {
+		fixed["store"], fixed["store_file"] = p.Folder.Path(state.Store), nil
 	}
 	if c.RelayFingerprint != "" {
 		fixed["relay_cert_sha256"] = []string{c.RelayFingerprint}

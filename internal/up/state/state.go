@@ -94,6 +94,9 @@ func (f Folder) Has(name string) bool {
 	return err == nil
 }
 
+// HoldsServer reports whether a server has run in the folder, with its store there or in PostgreSQL.
+func (f Folder) HoldsServer() bool { return f.Has(Store) || f.Has(OperatorKey) }
+
 // Read returns a file without surrounding white space.
 func (f Folder) Read(name string) (string, error) {
 	b, err := config.ReadFile(f.Path(name))

@@ -1,0 +1,48 @@
+package up
+
+import (
+	"errors"
+	"strings"
+
+	controlconf "github.com/moqmesh/moqmesh/control/conf"
+	"github.com/moqmesh/moqmesh/internal/config"
+	"github.com/moqmesh/moqmesh/internal/text"
+)
+
+var errNotPostgres = errors.New("want a postgres:// URL; an SQLite store is always control.db in the state folder")
+
+// usesPostgres reports whether the settings name the API's store, which then has to be a PostgreSQL database.
+func (s Settings) usesPostgres() bool {
+	return s.Control.Get("store") != nil || s.Control.Get("store_file") != nil
+}
+
+// postgresURL returns the URL of the database. Its errors do not contain the URL, which may have a password.
+func (s Settings) postgresURL() (string, error) {
+	written, _ := s.Control.Get("store").(string)
+	if file, _ := s.Control.Get("store_file").(string); file != "" {
+		content, err := config.ReadFile(file)
+		if err != nil {
+			return "", text.FileError(err)
+		}
+		written = text.FirstLine(content)
+	}
+	at, _, err := controlconf.Store(written)
+	if err != nil || !strings.HasPrefix(at, "postgres://") && !strings.HasPrefix(at, "postgresql://") {
+		return "", errNotPostgres
+	}
+	return at, nil
+}
+
+// checkStore reports a store that is not a PostgreSQL database.
+func (s Settings) checkStore() (found config.Problems) {
+	if !s.usesPostgres() {
+		return nil
+	}
+	key := "control.store"
+	if s.Control.Get("store_file") != nil {
+		key = "control.store_file"
+	}
+	_, err := s.postgresURL()
+	found.Add(key, err)
+	return found
+}
