@@ -22,6 +22,7 @@ import (
 
 	"github.com/moqmesh/moqmesh/internal/certs"
 	"github.com/moqmesh/moqmesh/internal/config"
+	"github.com/moqmesh/moqmesh/internal/httpclient"
 	"github.com/moqmesh/moqmesh/internal/logging"
 	"github.com/moqmesh/moqmesh/internal/proc"
 	"github.com/moqmesh/moqmesh/internal/service/expiry"
@@ -51,8 +52,8 @@ type Server struct {
 	cfg    Config
 	log    *slog.Logger
 	tls    *tls.Config
-	api    *http.Transport // that exchanges stream keys
-	webTLS *tls.Config     // for that, and for the sources that are pulled
+	api    http.RoundTripper // for calls to the control API
+	webTLS *tls.Config       // for that, and for the sources that are pulled
 
 	budget     int64 // bytes of memory
 	room       *room
@@ -84,7 +85,7 @@ func newWithin(ctx context.Context, cfg Config, budget int64, log *slog.Logger) 
 		return nil, fmt.Errorf("TLS: %w", err)
 	}
 	return &Server{
-		cfg: cfg, log: log, tls: trust, api: newAPI(apiTrust), webTLS: apiTrust.Clone(), live: make(map[string]*broadcast),
+		cfg: cfg, log: log, tls: trust, api: httpclient.New(apiTrust.Clone), webTLS: apiTrust.Clone(), live: make(map[string]*broadcast),
 		budget: budget, room: newRoom(budget, cfg.Limits), handshakes: newHandshakes(budget),
 		refused: throttle.Lines{Every: time.Minute}, limitLines: throttle.Lines{Every: time.Minute},
 	}, nil

@@ -2,7 +2,6 @@ package ingest
 
 import (
 	"context"
-	"crypto/tls"
 	"encoding/json"
 	"errors"
 	"fmt"
@@ -38,13 +37,6 @@ func isKey(secret string) bool { return strings.HasPrefix(secret, "sk_") }
 
 // holdsSecret finds a token or a stream key in the name of a broadcast. The header of a JWT begins with {" in base64.
 var holdsSecret = regexp.MustCompile(`eyJ[\w-]+\.[\w-]+\.[\w-]{16,}|sk_[a-z0-9]{26,}`)
-
-// newAPI returns the transport for calls to the control API.
-func newAPI(trust *tls.Config) *http.Transport {
-	return &http.Transport{
-		Proxy: http.ProxyFromEnvironment, TLSClientConfig: trust, MaxIdleConnsPerHost: 4, IdleConnTimeout: time.Minute,
-	}
-}
 
 // exchangeTimeout is how long an encoder waits for the control API, which may be about to restart.
 const exchangeTimeout = 5 * time.Second

@@ -9,18 +9,18 @@ import (
 	"github.com/moqmesh/moqmesh/relay/admin"
 )
 
-// clients creates the clients of a task. Each has its own connections, so that a slow task delays no other.
+// clients creates the clients of a task.
 type clients struct {
 	apiURLs          []*url.URL
 	adminURL         string
 	apiKey, adminKey func() string
-	transport        http.RoundTripper // nil = the network
+	transport        http.RoundTripper
 }
 
 func (c clients) apis() (all []*controlapi.Client) {
 	for _, base := range c.apiURLs {
 		all = append(all, &controlapi.Client{
-			Base: base, CurrentKey: c.apiKey, Transport: c.newTransport(), MaxAnswer: heartbeat.MaxReply,
+			Base: base, CurrentKey: c.apiKey, Transport: c.transport, MaxAnswer: heartbeat.MaxReply,
 		})
 	}
 	return all
@@ -28,16 +28,7 @@ func (c clients) apis() (all []*controlapi.Client) {
 
 func (c clients) relay() *admin.Client {
 	return &admin.Client{URL: c.adminURL, Key: c.adminKey, HTTP: &http.Client{
-		Transport:     c.newTransport(),
+		Transport:     c.transport,
 		CheckRedirect: func(*http.Request, []*http.Request) error { return http.ErrUseLastResponse },
 	}}
-}
-
-func (c clients) newTransport() http.RoundTripper {
-	if c.transport != nil {
-		return c.transport
-	}
-	t := http.DefaultTransport.(*http.Transport).Clone()
-	t.MaxIdleConnsPerHost = 1
-	return t
 }

@@ -15,6 +15,7 @@ import (
 
 	"golang.org/x/sync/errgroup"
 
+	"github.com/moqmesh/moqmesh/internal/httpclient"
 	"github.com/moqmesh/moqmesh/internal/service/httpserve"
 	"github.com/moqmesh/moqmesh/internal/source"
 	"github.com/moqmesh/moqmesh/internal/text"
@@ -26,7 +27,7 @@ import (
 type Options struct {
 	Log       *slog.Logger      // nil = discard
 	Version   string            // sent with each heartbeat
-	Transport http.RoundTripper // for all requests; nil = separate connections for each task
+	Transport http.RoundTripper // for all requests; nil = the network
 }
 
 // Meter is an agent. Create it with New.
@@ -56,7 +57,8 @@ func New(ctx context.Context, cfg Config, opts Options) (*Meter, error) {
 	}
 	failures, orders := newFailureLog(log), newOrders(len(cfg.API))
 	m.failures = failures
-	clients := clients{adminURL: cfg.AdminURL, apiKey: apiKey, adminKey: adminKey, transport: opts.Transport}
+	transport := cmp.Or[http.RoundTripper](opts.Transport, httpclient.Default)
+	clients := clients{adminURL: cfg.AdminURL, apiKey: apiKey, adminKey: adminKey, transport: transport}
 	for _, api := range cfg.API {
 		base, err := text.WebURL(api)
 		if err != nil {

@@ -6,9 +6,10 @@ import (
 	"crypto/tls"
 	"errors"
 	"log/slog"
-	"net"
 	"net/http"
 	"time"
+
+	"github.com/moqmesh/moqmesh/internal/httpclient"
 )
 
 // ClientConfig configures the TLS side of dialling.
@@ -125,16 +126,5 @@ func (c *Client) Shown() (Entry, bool) {
 // HTTPClient returns an HTTP client that uses the current certificates and roots for every new connection. Behind a
 // proxy it keeps those of now.
 func (c *Client) HTTPClient() *http.Client {
-	t := &http.Transport{
-		Proxy:               http.ProxyFromEnvironment,
-		TLSClientConfig:     c.TLS(),
-		TLSHandshakeTimeout: 10 * time.Second,
-		IdleConnTimeout:     90 * time.Second,
-		MaxIdleConnsPerHost: 2,
-	}
-	t.DialTLSContext = func(ctx context.Context, network, addr string) (net.Conn, error) {
-		d := tls.Dialer{Config: c.TLS("http/1.1")}
-		return d.DialContext(ctx, network, addr)
-	}
-	return &http.Client{Transport: t}
+	return &http.Client{Transport: httpclient.New(func() *tls.Config { return c.TLS() })}
 }

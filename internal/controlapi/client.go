@@ -15,6 +15,7 @@ import (
 	"strings"
 	"time"
 
+	"github.com/moqmesh/moqmesh/internal/httpclient"
 	"github.com/moqmesh/moqmesh/internal/text"
 )
 
@@ -32,7 +33,7 @@ type Client struct {
 	Key  string   // of an operator, an account, a stream or the agents
 
 	CurrentKey func() string     // replaces Key, for a key that can change
-	Transport  http.RoundTripper // nil = http.DefaultTransport
+	Transport  http.RoundTripper // nil = httpclient.Default
 	MaxAnswer  int               // in bytes; 0 = 64 MiB
 
 	// SafeRedirects allows redirects that keep the method, stay on the host of Base or its subdomains, and do not drop
@@ -42,7 +43,7 @@ type Client struct {
 
 // Ask makes a call and decodes its answer into v, unless that is nil. A refusal is a [Problem].
 func (a *Client) Ask(ctx context.Context, method, path, body string, v any) ([]byte, error) {
-	_, doc, err := a.exchange(ctx, method, path, []byte(body), callTimeout)
+	_, doc, err := a.exchange(ctx, request{method: method, path: path, body: []byte(body)}, callTimeout)
 	if err != nil || v == nil {
 		return doc, err
 	}
@@ -52,10 +53,10 @@ func (a *Client) Ask(ctx context.Context, method, path, body string, v any) ([]b
 	return doc, nil
 }
 
-// Post makes a call for a service. Any status but 200 is a [Problem], so that a proxy's empty answer is not taken for
-// an acknowledgement. The error names the status, for the log.
+// Post makes a call for a service, which may arrive twice. Any status but 200 is a [Problem], so that a proxy's empty
+// answer is not taken for an acknowledgement. The error names the status, for the log.
 func (a *Client) Post(ctx context.Context, path string, body []byte, timeout time.Duration) ([]byte, error) {
-	status, doc, err := a.exchange(ctx, http.MethodPost, path, body, timeout)
+	status, doc, err := a.exchange(ctx, request{method: http.MethodPost, path: path, body: body, repeatable: true}, timeout)
 	if err == nil && status != http.StatusOK {
 		err = Problem{status, http.StatusText(status)}
 	}
@@ -65,16 +66,21 @@ func (a *Client) Post(ctx context.Context, path string, body []byte, timeout tim
 	return doc, err
 }
 
-func (a *Client) exchange(
-	ctx context.Context, method, path string, body []byte, timeout time.Duration,
-) (status int, doc []byte, err error) {
+// request is one call.
+type request struct {
+	method, path string
+	body         []byte
+	repeatable   bool // a second copy of the request does no harm
+}
+
+func (a *Client) exchange(ctx context.Context, q request, timeout time.Duration) (status int, doc []byte, err error) {
 	ctx, cancel := context.WithTimeout(ctx, timeout)
 	defer cancel()
 	key := a.Key
 	if a.CurrentKey != nil {
 		key = a.CurrentKey()
 	}
-	res, target, err := a.request(ctx, method, path, key, body)
+	res, target, err := a.send(ctx, q, key)
 	if err != nil {
 		return 0, nil, fmt.Errorf("ask %s: %w", a.Base.Host, err)
 	}
@@ -95,18 +101,21 @@ func (a *Client) exchange(
 	return status, doc, nil
 }
 
-// request returns the final response, and its target if it is a redirect that was not followed. It bypasses
+// send returns the final response, and its target if it is a redirect that was not followed. It bypasses
 // http.Client, whose errors quote URLs.
-func (a *Client) request(ctx context.Context, method, path, key string, body []byte) (*http.Response, *url.URL, error) {
-	address := strings.TrimRight(redact(a.Base.JoinPath()), "/") + path
+func (a *Client) send(ctx context.Context, q request, key string) (*http.Response, *url.URL, error) {
+	address := strings.TrimRight(redact(a.Base.JoinPath()), "/") + q.path
 	for redirects := 0; ; redirects++ {
-		r, err := http.NewRequestWithContext(ctx, method, address, bytes.NewReader(body))
+		r, err := http.NewRequestWithContext(ctx, q.method, address, bytes.NewReader(q.body))
 		if err != nil {
 			return nil, nil, err
 		}
 		r.Header.Set("Authorization", "Bearer "+key)
 		r.Header.Set("Content-Type", "application/json")
-		res, err := cmp.Or(a.Transport, http.DefaultTransport).RoundTrip(r)
+		if q.repeatable {
+			httpclient.MarkRepeatable(r)
+		}
+		res, err := cmp.Or[http.RoundTripper](a.Transport, httpclient.Default).RoundTrip(r)
 		if err != nil || res.StatusCode/100 != 3 {
 			return res, nil, err
 		}

@@ -54,7 +54,7 @@ func newService(cfg Config) (*service, error) {
 	if err != nil {
 		return nil, err
 	}
-	base, ok := cfg.Client.Transport.(*http.Transport)
+	base, ok := cfg.Client.Transport.(interface{ Clone() *http.Transport })
 	if !ok {
 		base = http.DefaultTransport.(*http.Transport)
 	}
