@@ -1,6 +1,10 @@
 package apitypes
 
-import "time"
+import (
+	"time"
+
+	"github.com/moqmesh/moqmesh/internal/condition"
+)
 
 // InviteRequest asks for an Invitation.
 type InviteRequest struct {
@@ -50,9 +54,11 @@ type Membership struct {
 	Pending   bool   `json:"pending,omitempty" doc:"some relays have not been given its key yet"`
 }
 
-// CheckIn is what a member reports about its credentials.
+// CheckIn is what a member reports about its credentials and its machine.
 type CheckIn struct {
 	Certificate string `json:"certificate,omitempty" maxLength:"200" doc:"describes the client certificate that its relay presents"`
+
+	Front *condition.Report `json:"front,omitempty" doc:"what moqmesh join has found wrong on the machine; absent = no news"`
 }
 
 // Removal says where a removed member may still have access.

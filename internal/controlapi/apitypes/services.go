@@ -3,6 +3,8 @@ package apitypes
 import (
 	"net/url"
 	"strings"
+
+	"github.com/moqmesh/moqmesh/internal/condition"
 )
 
 // The kinds of services.
@@ -41,6 +43,8 @@ type ServiceReport struct {
 	Tokens   []string         `json:"tokens,omitzero" required:"false" maxItems:"100000" doc:"ids of the tokens of the others; absent = as before"`
 
 	Shortages []Shortage `json:"shortages,omitempty" maxItems:"32" doc:"shared limits that have run out in the last 30 s"`
+
+	condition.Report
 
 	_ struct{} `additionalProperties:"true"` // a newer service may say more
 }

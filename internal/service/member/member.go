@@ -12,6 +12,7 @@ import (
 	"time"
 
 	"github.com/moqmesh/moqmesh/internal/build"
+	"github.com/moqmesh/moqmesh/internal/condition"
 	"github.com/moqmesh/moqmesh/internal/controlapi"
 	"github.com/moqmesh/moqmesh/internal/controlapi/apitypes"
 	"github.com/moqmesh/moqmesh/internal/logging"
@@ -39,6 +40,8 @@ type Service struct {
 	Ready func() error
 	// Sent returns the bytes that it has sent to viewers and other platforms; nil = none.
 	Sent func() uint64
+	// Conditions returns what is wrong at the service, such as [condition.Set.Report]; nil = nothing ever is.
+	Conditions func(now time.Time) condition.Report
 	// Describe completes a report.
 	Describe func(*apitypes.ServiceReport)
 	// Obey takes the answer; nil = there is nothing to do.
@@ -131,6 +134,9 @@ func (m *Member) report(ctx context.Context) {
 func (m *Member) describe() apitypes.ServiceReport {
 	r := apitypes.ServiceReport{Kind: m.service.Kind, Region: m.cfg.Region, URLs: m.cfg.URLs, Version: m.version}
 	m.service.Describe(&r)
+	if m.service.Conditions != nil {
+		r.Report = m.service.Conditions(time.Now())
+	}
 	if now := time.Now(); m.service.Sent != nil && now.After(m.sentAt) {
 		sent := m.service.Sent()
 		r.SendMbps = float64(sent-m.sent) * 8 / 1e6 / now.Sub(m.sentAt).Seconds()
