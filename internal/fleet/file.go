@@ -20,6 +20,8 @@ type File struct {
 	Affinity  bool      // the viewers of a stream gather on few edges
 	Metros    map[string]selection.Place
 	Channels  []Channel // of alerts
+	// APIs are the URLs of the control API's instances, to which the agents of joined relays report; nil = not stated.
+	APIs []string
 	// LatencyBudget is how much longer a viewer's round trip may be for a cheaper region; 0 = prices do not steer viewers.
 	LatencyBudget time.Duration
 	// NearOrigins: publishers are sent first to the origin of the region that their stream or token names.

@@ -53,7 +53,7 @@ type parser struct {
 
 func (p *parser) whole(root value) {
 	f, ok := p.fields(root, "the file", "home", "regions", "heartbeat_s", "down_after_s", "per_region", "selection", "metros", "link_costs", "link_capacities",
-		"spare_links", "affinity", "near_origins", budgetKey, pricesKey, treesKey, roundTripsKey, "alerts")
+		"spare_links", "affinity", "near_origins", budgetKey, pricesKey, treesKey, roundTripsKey, "alerts", apisKey)
 	if !ok {
 		return
 	}
@@ -68,6 +68,7 @@ func (p *parser) whole(root value) {
 	p.steering(f)
 	p.trees(f)
 	p.channels(f)
+	p.apis(f)
 	p.idle(f)
 }
 
