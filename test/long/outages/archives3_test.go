@@ -7,11 +7,7 @@ import (
 	"fmt"
 	"io"
 	"io/fs"
-	"net"
-	"net/http"
 	"os"
-	"os/exec"
-	"path/filepath"
 	"slices"
 	"strings"
 	"testing"
@@ -20,56 +16,12 @@ import (
 	"github.com/moqmesh/moqmesh/archive/archivetest"
 	"github.com/moqmesh/moqmesh/internal/test/testfleet"
 	"github.com/moqmesh/moqmesh/internal/test/testproc"
-	"github.com/moqmesh/moqmesh/internal/test/testtool"
+	"github.com/moqmesh/moqmesh/internal/test/tests3"
 )
 
-// seaweed is an S3 server on loopback that checks signatures.
-type seaweed struct {
-	t        *testing.T
-	args     []string
-	settings archivetest.S3
-	*testproc.Process
+func openBucket(t *testing.T, url, secret string) *archivetest.Bucket {
+	return archivetest.OpenBucket(t, archivetest.S3{URL: url, Region: tests3.Region, AccessKey: tests3.AccessKey, SecretKey: secret})
 }
-
-func startSeaweed(t *testing.T) *seaweed {
-	dir := t.TempDir()
-	identities := filepath.Join(dir, "s3.json")
-	const doc = `{"identities":[{"name":"archive","credentials":[{"accessKey":"id","secretKey":"secret"}],"actions":["Admin","Read","List","Write"]}]}`
-	if err := os.WriteFile(identities, []byte(doc), 0o600); err != nil {
-		t.Fatal(err)
-	}
-	s := &seaweed{t: t, settings: archivetest.S3{Region: "us-east-1", AccessKey: "id", SecretKey: "secret"}, args: []string{
-		"server", "-dir", dir, "-s3", "-s3.config", identities, "-ip", "127.0.0.1", "-ip.bind", "127.0.0.1", "-s3.port.iceberg", "0",
-		"-master.telemetry=false", "-master.volumeSizeLimitMB", "64", "-volume.max", "100",
-	}}
-	var filer string
-	for _, flag := range []string{"-master.port", "-volume.port", "-filer.port", "-s3.port"} {
-		addr := testproc.FreeAddr(t)
-		_, port, _ := net.SplitHostPort(addr)
-		_, grpc, _ := net.SplitHostPort(testproc.FreeAddr(t))
-		s.args, s.settings.URL = append(s.args, flag, port, flag+".grpc", grpc), "http://"+addr+"/recordings/site/1"
-		if flag == "-filer.port" {
-			filer = addr
-		}
-	}
-	s.start()
-	testproc.Eventually(t, "the bucket is made", func() error {
-		res, err := http.Post("http://"+filer+"/buckets/recordings/", "", nil)
-		if err == nil {
-			err = res.Body.Close()
-		}
-		return errors.Join(err, s.bucket().Put(t.Context(), "probe", content("x"), true))
-	})
-	return s
-}
-
-func (s *seaweed) start() {
-	cmd := exec.Command(testtool.Find(s.t, "weed", "micromamba install -c conda-forge seaweedfs"), s.args...)
-	cmd.Dir = s.t.TempDir()
-	s.Process = testproc.Start(s.t, "weed", cmd)
-}
-
-func (s *seaweed) bucket() *archivetest.Bucket { return archivetest.OpenBucket(s.t, s.settings) }
 
 func content(text string) *io.SectionReader {
 	return io.NewSectionReader(strings.NewReader(text), 0, int64(len(text)))
@@ -77,8 +29,8 @@ func content(text string) *io.SectionReader {
 
 // TestBucketRules holds a real server to what the store expects of its Bucket.
 func TestBucketRules(t *testing.T) {
-	weed := startSeaweed(t)
-	b, ctx := weed.bucket(), t.Context()
+	url := tests3.Start(t).URL("site/1")
+	b, ctx := openBucket(t, url, tests3.SecretKey), t.Context()
 	const key = "a%2Fb~/run/chunk"
 	get := func(offset, length int64) string {
 		data, err := b.Get(ctx, key, offset, length)
@@ -103,8 +55,7 @@ func TestBucketRules(t *testing.T) {
 	if err := errors.Join(b.Delete(ctx, key), b.Delete(ctx, key)); err != nil || !strings.Contains(get(0, 1), fs.ErrNotExist.Error()) {
 		t.Errorf("deleted: %v, %s", err, get(0, 1))
 	}
-	weed.settings.SecretKey = "wrong"
-	if _, err := weed.bucket().List(ctx, ""); err == nil || strings.Contains(err.Error(), "wrong") {
+	if _, err := openBucket(t, url, "wrong").List(ctx, ""); err == nil || strings.Contains(err.Error(), "wrong") {
 		t.Errorf("with a wrong key: %v", err)
 	}
 }
@@ -113,10 +64,10 @@ func TestBucketRules(t *testing.T) {
 // from the bucket alone.
 func TestArchiveOnS3(t *testing.T) {
 	t.Parallel()
-	weed, f := startSeaweed(t), testfleet.New(t, testfleet.Options{NoAPI: true, Edges: 1})
+	weed, f := tests3.Start(t), testfleet.New(t, testfleet.Options{NoAPI: true, Edges: 1})
 	edge, archive, metrics := f.Edges[0], f.Archive, f.Archive.InternalURL("/metrics")
 	f.RecordNoise()
-	archive.Set(testfleet.Settings{"s3.url": weed.settings.URL, "s3.access_key": "id", "s3.secret_key": "secret"})
+	archive.Set(testfleet.Settings{"s3.url": weed.URL("site/1"), "s3.access_key": tests3.AccessKey, "s3.secret_key": tests3.SecretKey})
 	f.StartRelays(t)
 	f.Start(t, archive)
 	n := testfleet.PublishNoise(t, f.Origin)
@@ -125,13 +76,13 @@ func TestArchiveOnS3(t *testing.T) {
 		weed.Stop()
 		time.Sleep(5 * time.Minute)
 		archive.AwaitLog(t, "archive cannot upload")
-		weed.start()
+		weed.Run()
 	})
 	recording := n.End(t, archive)
 	testfleet.Await(t, metrics, "moqmesh_archive_upload_backlog 0\n")
 	second := archive.Command(t, "--folder", "second", "--internal-listen", testproc.FreeAddr(t))
 	testproc.Start(t, "second", second).AwaitLog(t, "another archive uses it")
-	verify := f.Command("moqmesh-archive", "verify", "--s3-url", weed.settings.URL, "--s3-access-key", "id", "--s3-secret-key", "secret")
+	verify := f.Command("moqmesh-archive", "verify", "--s3-url", weed.URL("site/1"), "--s3-access-key", tests3.AccessKey, "--s3-secret-key", tests3.SecretKey)
 	if out, err := verify.CombinedOutput(); err != nil || strings.HasPrefix(string(out), "0 ") {
 		t.Errorf("verify of the bucket: %v\n%s", err, out)
 	}
