@@ -33,6 +33,9 @@ func TestProblemsNameTheKeyAndNoSecret(t *testing.T) {
 		"--s3-url https://k:SECRET@a/b --s3-role":                          "--s3-url",
 		"--s3-url https://a/b --s3-secret-key SECRET":                      "s3.access_key",
 		"--s3-url https://a/b --s3-access-key k":                           "s3.secret_key",
+		"--s3-twins https://a/b":                                           "s3.url",
+		"--s3-url https://a/b --s3-role --s3-twins https://k:SECRET@a/c":   "--s3-twins",
+		"--s3-url https://a/b --s3-role --s3-twins https://a/b/two":        "needs a dot",
 		"--api-url https://api.example/":                                   "api.key_file",
 		"--listen :8891":                                                   "auth.key",
 		"--connect relay.example?jwt=SECRET --connect-tls-fingerprint 123": "--connect-tls-fingerprint",
@@ -41,6 +44,19 @@ func TestProblemsNameTheKeyAndNoSecret(t *testing.T) {
 		_, _, err := Schema().Load(sources, func(c *Config, _ *config.Report) config.Problems { return c.Validate() })
 		if err == nil || !strings.Contains(err.Error(), key) || strings.Contains(err.Error(), "SECRET") {
 			t.Errorf("%s: %v, want a problem of %s", args, err, key)
+		}
+	}
+}
+
+func TestTwinsCanShareOneList(t *testing.T) {
+	list := []string{"https://s3.example/b/", "https://s3.example/b/server.2"}
+	first := S3{URL: "http://10.0.0.1/b", Region: DefaultRegion, Role: true, Twins: list}
+	second := first
+	second.URL = list[1]
+	for own, other := range map[*S3]S3{&first: second, &second: first} {
+		got := own.OtherPrefixes()
+		if len(own.validate()) > 0 || len(got) != 1 || got[0].Tag() != other.Tag() || got[0].Tag() == own.Tag() {
+			t.Errorf("%s reads %+v: %v", own.URL, got, own.validate())
 		}
 	}
 }
