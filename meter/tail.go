@@ -2,23 +2,17 @@ package meter
 
 import (
 	"bytes"
-	"crypto/sha256"
-	"encoding/hex"
 	"encoding/json"
 	"errors"
 	"io"
 	"io/fs"
 	"os"
 
+	"github.com/moqmesh/moqmesh/internal/usage/logposition"
 	"github.com/moqmesh/moqmesh/relay/sessionlog"
 )
 
-// position is how far the session log has been read. Log files are rotated, so a file is identified by its first line,
-// which contains a unique id.
-type position struct {
-	File   string `json:"file"`   // hash of its first line; "" = nothing read yet
-	Offset int64  `json:"offset"` // in bytes, at the end of a line
-}
+type position = logposition.Position
 
 // batch is the result of a read, and the position behind it.
 type batch struct {
@@ -62,7 +56,7 @@ func (t *tail) read(from position, limit int) (b batch, err error) {
 		}
 	}()
 	b.to = from
-	if id := identity(f); id != from.File {
+	if id := logposition.Identity(f); id != from.File {
 		b.to, b.missed = position{File: id}, from.File != ""
 	} else if info, err := f.Stat(); err == nil && info.Size() < from.Offset { // the file was truncated
 		b.to.Offset = 0
@@ -87,7 +81,7 @@ func (t *tail) read(from position, limit int) (b batch, err error) {
 		if f != t.last {
 			f.Close()
 		}
-		n, f, b.to = next, newer, position{File: identity(newer)}
+		n, f, b.to = next, newer, position{File: logposition.Identity(newer)}
 	}
 }
 
@@ -99,11 +93,11 @@ const unnamed = -1
 func (t *tail) find(id string) (n int, f *os.File, err error) {
 	for range looks {
 		closeAll(f)
-		if n, f, err = t.look(id); err != nil || f != nil && identity(f) == id {
+		if n, f, err = t.look(id); err != nil || f != nil && logposition.Identity(f) == id {
 			return n, f, err
 		}
 	}
-	if t.last != nil && identity(t.last) == id {
+	if t.last != nil && logposition.Identity(t.last) == id {
 		closeAll(f)
 		return unnamed, t.last, nil
 	}
@@ -129,7 +123,7 @@ func (t *tail) look(id string) (n int, f *os.File, err error) {
 			return 0, nil, err
 		}
 		missing = 0
-		found := identity(next)
+		found := logposition.Identity(next)
 		if found == "" { // no complete line yet
 			next.Close()
 			continue
@@ -153,7 +147,7 @@ func closeAll(f *os.File) {
 func (t *tail) after(n int, f *os.File) (next int, newer *os.File) {
 	if n == unnamed {
 		next, newer, _ = t.look("")
-		if newer != nil && identity(newer) == identity(f) { // the file has a name again
+		if newer != nil && logposition.Identity(newer) == logposition.Identity(f) { // the file has a name again
 			newer.Close()
 			return 0, nil
 		}
@@ -165,23 +159,11 @@ func (t *tail) after(n int, f *os.File) (next int, newer *os.File) {
 	}
 	there, err1 := os.Stat(sessionlog.Rotated(t.name, n))
 	ours, err2 := f.Stat()
-	if errors.Join(err1, err2) != nil || !os.SameFile(there, ours) || identity(newer) == "" { // renamed meanwhile: retry later
+	if errors.Join(err1, err2) != nil || !os.SameFile(there, ours) || logposition.Identity(newer) == "" { // renamed meanwhile: retry later
 		newer.Close()
 		return 0, nil
 	}
 	return n - 1, newer
-}
-
-// identity returns the hash of a file's first line; "" = the line is incomplete.
-func identity(f *os.File) string {
-	head := make([]byte, sessionlog.MaxLine)
-	n, err := f.ReadAt(head, 0)
-	line, _, whole := bytes.Cut(head[:n], []byte("\n"))
-	if err != nil && err != io.EOF || !whole && n < len(head) {
-		return ""
-	}
-	sum := sha256.Sum256(line)
-	return hex.EncodeToString(sum[:16])
 }
 
 // take reads complete lines of f from b.to, up to maxRead bytes. end means that no complete line follows.
