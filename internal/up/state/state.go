@@ -38,6 +38,8 @@ const (
 	PublicKey    = "run/cluster.jwk"
 	ClusterToken = "run/cluster.jwt"
 	Certificate  = "run/certificate.pem"
+	// Restoring exists from the first to the last step of a restore.
+	Restoring = "restore.incomplete"
 )
 
 // ScopeFile returns the scope file of a part.
@@ -151,7 +153,15 @@ type Member struct {
 }
 
 // Load reads the record. That of a new folder is empty.
-func (f Folder) Load() (r Record, err error) {
+func (f Folder) Load() (Record, error) {
+	if f.Has(Restoring) {
+		return Record{}, fmt.Errorf("a restore into %s has not finished: run 'moqmesh restore' again", f)
+	}
+	return f.LoadRestored()
+}
+
+// LoadRestored is Load for the restore itself.
+func (f Folder) LoadRestored() (r Record, err error) {
 	doc, err := f.Read(RecordFile)
 	if errors.Is(err, fs.ErrNotExist) {
 		return r, nil

@@ -1,0 +1,5 @@
+//go:build !unix
+
+package backup
+
+func (*target) handOver() error { return nil }

@@ -1,0 +1,76 @@
+package backup
+
+import (
+	"context"
+	"io/fs"
+	"os"
+	"path/filepath"
+	"strings"
+)
+
+// The files that make a folder an archive; see docs/reference/archive-format.md. With only these, a restored archive is the
+// same one to the API, which then learns that its recordings are gone.
+const (
+	archiveFormatFile = "archive.format"
+	archiveIDFile     = "archive.id"
+)
+
+// archiveID returns the identity of the archive in a folder; "" = there is none.
+func archiveID(dir string) string {
+	id, _ := os.ReadFile(filepath.Join(dir, archiveIDFile))
+	return strings.TrimSpace(string(id))
+}
+
+func (c *creation) addRecordings(ctx context.Context) error {
+	if c.Store == "" {
+		return nil
+	}
+	dir := c.settings.archiveFolder()
+	switch inBucket := c.settings.text("archive.s3.url") != ""; {
+	case inBucket && c.Recordings:
+		c.note("Left out: the recordings that are in the bucket.")
+	case inBucket:
+		c.note("Left out: the recordings, which are in the bucket. To include what has yet to be uploaded, add --recordings.")
+	case !c.Recordings:
+		c.note("Left out: the recordings in %s. To include them, add --recordings.", dir)
+	}
+	if c.Recordings {
+		if _, err := os.Stat(dir); err != nil { // as when its disk is not mounted
+			return err
+		}
+		return c.addArchiveFolder(ctx, recordingsDir, dir)
+	}
+	if err := c.out.addFile(recordingsDir+"/"+archiveFormatFile, filepath.Join(dir, archiveFormatFile)); err != nil {
+		return err
+	}
+	return c.out.addFile(recordingsDir+"/"+archiveIDFile, filepath.Join(dir, archiveIDFile))
+}
+
+// addArchiveFolder copies a folder of a running archive. The archive writes chunks before the indexes and manifests that list them,
+// so those are copied first, and the folder is listed again afterwards. The copy then has all that they list. What it has
+// beyond that, the archive finds as it does after a crash.
+func (c *creation) addArchiveFolder(ctx context.Context, name, dir string) error {
+	for _, manifests := range []bool{true, false} {
+		entries, err := list(ctx, dir)
+		if err != nil {
+			return err
+		}
+		for _, e := range entries {
+			entry, file := name+"/"+e.Name(), filepath.Join(dir, e.Name())
+			switch {
+			case isManifest(e) != manifests || e.Name() == lostAndFound || strings.HasSuffix(e.Name(), ".tmp"):
+			case e.IsDir():
+				err = c.addArchiveFolder(ctx, entry, file)
+			case e.Type().IsRegular():
+				err = c.out.addFile(entry, file)
+			}
+			if err != nil {
+				return err
+			}
+		}
+	}
+	return nil
+}
+
+// isManifest reports whether a file of an archive describes others. Only the names of such files have a dot.
+func isManifest(e fs.DirEntry) bool { return !e.IsDir() && strings.Contains(e.Name(), ".") }

@@ -1,0 +1,90 @@
+package backup
+
+import (
+	"cmp"
+	"errors"
+	"iter"
+	"maps"
+	"path/filepath"
+	"slices"
+	"strings"
+
+	"github.com/moqmesh/moqmesh/internal/config"
+	"github.com/moqmesh/moqmesh/internal/text"
+	"github.com/moqmesh/moqmesh/internal/up/state"
+)
+
+// The settings that name something other than a small file. A flag has two dashes before its name.
+const (
+	archiveKey = "archive.folder"
+	acmeKey    = "acme.folder"
+	acmeFlag   = "--acme-folder"
+	configFlag = "--" + state.ConfigFlag
+)
+
+// acmeDir is the default of acmeKey, in the state folder.
+const acmeDir = "acme"
+
+// settings are the remembered flags and the settings file of a folder. They are not validated, since a service with a mistake
+// in them needs its backup too.
+type settings struct {
+	folder state.Folder
+	record state.Record
+	file   *config.Editor
+}
+
+func (s settings) text(key string) string {
+	value, _ := s.file.Get(key).(string)
+	return value
+}
+
+func (s settings) archiveFolder() string {
+	return cmp.Or(s.text(archiveKey), s.folder.Path(recordingsDir))
+}
+
+// acmeFolder returns "" for the default.
+func (s settings) acmeFolder() string {
+	return cmp.Or(s.record.Flags[strings.TrimPrefix(acmeFlag, "--")], s.text(acmeKey))
+}
+
+// paths yields the settings whose values look like absolute paths, except those that have a place of their own in a backup.
+// Going by the values covers each program's settings, including future ones.
+func (s settings) paths() iter.Seq2[string, string] {
+	return func(yield func(key, path string) bool) {
+		offer := func(key, value string) bool {
+			ownPlace := slices.Contains([]string{archiveKey, acmeKey, acmeFlag, configFlag}, key)
+			return ownPlace || !filepath.IsAbs(value) || yield(key, value)
+		}
+		for _, name := range slices.Sorted(maps.Keys(s.record.Flags)) {
+			if !offer("--"+name, s.record.Flags[name]) {
+				return
+			}
+		}
+		for key, value := range s.file.Strings() {
+			if !offer(key, value) {
+				return
+			}
+		}
+	}
+}
+
+// isProgram reports whether a setting names ffmpeg or what it needs, which belong to the machine.
+func isProgram(key string) bool { return strings.HasPrefix(key, "transcode.ffmpeg.") }
+
+// postgresURL returns the database that the settings name.
+func (s settings) postgresURL() (string, error) {
+	if file := s.text("control.store_file"); file != "" {
+		content, err := config.ReadFile(file)
+		return text.FirstLine(content), err
+	}
+	if url := s.text("control.store"); url != "" {
+		return url, nil
+	}
+	return "", errors.New(s.folder.Path(state.Store) + " is missing, and the settings name no database")
+}
+
+// within returns the name of a file relative to a folder, and whether it is inside.
+func within(folder, file string) (name string, inside bool) {
+	name, err := filepath.Rel(folder, file)
+	return name, err == nil && filepath.IsLocal(name)
+}

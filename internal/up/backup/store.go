@@ -1,0 +1,117 @@
+package backup
+
+import (
+	"bytes"
+	"context"
+	"errors"
+	"fmt"
+	"os"
+	"os/exec"
+	"path/filepath"
+	"slices"
+	"strings"
+
+	controlconf "github.com/moqmesh/moqmesh/control/conf"
+	"github.com/moqmesh/moqmesh/internal/up/state"
+)
+
+// pieceSize is the size of a piece of the store, in bytes. Tar wants the size of a file before its content, and pieces need no
+// temporary file, for which a full disk would have no room.
+const pieceSize = 4 << 20
+
+// storeCommand prepares a command of moqmesh-control for a store. The location is not an argument, which others could see.
+func storeCommand(ctx context.Context, bin, at string, args ...string) *exec.Cmd {
+	cmd := exec.CommandContext(ctx, filepath.Join(bin, "moqmesh-control"), args...)
+	cmd.Env = slices.DeleteFunc(os.Environ(), func(v string) bool { return strings.HasPrefix(v, controlconf.Prefix) })
+	cmd.Env = append(cmd.Env, controlconf.Prefix+"STORE="+at)
+	return cmd
+}
+
+// run runs a command. Its error is what the command has said, if anything.
+func run(cmd *exec.Cmd) error {
+	var said bytes.Buffer
+	cmd.Stderr = &said
+	err := cmd.Run()
+	switch {
+	case errors.Is(err, os.ErrNotExist):
+		return fmt.Errorf("%s is missing: install all programs there, or name their folder with --bin", cmd.Path)
+	case err != nil && said.Len() > 0:
+		return errors.New(strings.TrimSpace(said.String()))
+	}
+	return err
+}
+
+// storeAt returns the location of a kind of store.
+func (s settings) storeAt(kind string) (string, error) {
+	if kind == sqlite {
+		return s.folder.Path(state.Store), nil
+	}
+	return s.postgresURL()
+}
+
+// addStore adds a snapshot of the store.
+func (c *creation) addStore(ctx context.Context) error {
+	if c.Store == "" {
+		return nil
+	}
+	at, err := c.settings.storeAt(c.Store)
+	if err != nil {
+		return err
+	}
+	out := &pieces{to: c.out}
+	cmd := storeCommand(ctx, c.options.Bin, at, "backup", "-")
+	cmd.Stdout = out
+	if err := run(cmd); out.err == nil && err != nil { // otherwise the command has only lost its reader
+		return err
+	}
+	return out.flush()
+}
+
+// pieces divides the store into files.
+type pieces struct {
+	to     *writer
+	buffer []byte
+	count  int
+	err    error // the first error of the backup's file
+}
+
+func (p *pieces) Write(b []byte) (int, error) {
+	p.buffer = append(p.buffer, b...)
+	if len(p.buffer) < pieceSize {
+		return len(b), nil
+	}
+	return len(b), p.flush()
+}
+
+func (p *pieces) flush() error {
+	if p.err == nil {
+		p.count++
+		p.err = p.to.addBytes(fmt.Sprintf("%s/%06d", storeDir, p.count), p.buffer)
+		p.buffer = p.buffer[:0]
+	}
+	return p.err
+}
+
+// fillStore puts the snapshot into the store. It is the last step that can fail for the backup's sake, because a database cannot be
+// taken back with the folder.
+func (r *restoration) fillStore(ctx context.Context) error {
+	if r.Store == "" {
+		return nil
+	}
+	at, err := r.settings.storeAt(r.Store)
+	if err != nil {
+		return err
+	}
+	err = run(storeCommand(ctx, r.options.Bin, at, "restore", r.options.Folder.Path(state.Restoring)))
+	switch {
+	case err == nil:
+		r.note("Whatever was changed since then is undone: withdrawn keys work again, and newer accounts, streams and keys are gone.")
+	case r.Store == postgres && strings.HasSuffix(err.Error(), "the store is not empty"):
+		r.note("The PostgreSQL database has data, and was left as it is. To return to the backup's data, restore with --postgres and an empty database.")
+	case r.Store == postgres:
+		return fmt.Errorf("%w\nTo use another database than the backup's settings name, add --postgres or --postgres-file", err)
+	default:
+		return err
+	}
+	return nil
+}
