@@ -4,8 +4,8 @@ import (
 	"crypto/tls"
 	"errors"
 	"fmt"
-	"net"
 	"regexp"
+	"slices"
 	"strings"
 
 	"github.com/moqmesh/moqmesh/internal/text"
@@ -17,6 +17,7 @@ type Authority struct {
 	Root      string `key:"root" help:"PEM file of CAs to trust when asking the authority; default: the system's"`
 	Email     string `key:"email" help:"address that the authority may write to about the certificates"`
 	Folder    string `key:"folder" help:"folder for the certificates, their keys and the account's key; programs on one host can share it"`
+	Profile   string `key:"profile" help:"certificate profile to ask the authority for; default: its own choice, or shortlived for an IP address"`
 	KeyID     string `key:"eab_key_id" help:"key id of an external account binding, for authorities that require one"`
 	KeyFile   string `key:"eab_key_file" help:"file whose first line is the key of that binding, in base64url"`
 }
@@ -33,6 +34,9 @@ func (a Authority) Check(prefix string, names []string) (wrong map[string]error)
 	}
 	if u, err := text.WebURL(a.Directory); err != nil || u.Scheme != "https" {
 		wrong[prefix+"directory"] = errors.New("want an https:// URL")
+	}
+	if i := slices.IndexFunc(names, isPrivateAddress); i >= 0 && a.Directory == DefaultAuthority.Directory {
+		wrong[prefix+"directory"] = fmt.Errorf("%s is not a public address, so Let's Encrypt cannot check it: use your own certificate or authority", names[i])
 	}
 	if a.Folder == "" {
 		wrong[prefix+"folder"] = errors.New("missing: without it, each start would ask for new certificates")
@@ -60,13 +64,11 @@ func CheckNames(names []string) error {
 		return fmt.Errorf("more than %d names", maxNames)
 	}
 	for _, name := range names {
-		switch {
-		case net.ParseIP(name) != nil:
-			return fmt.Errorf("found the address %s, want a host name", name)
+		switch _, ok := Identifier(name); {
 		case strings.Contains(name, "*"):
 			return fmt.Errorf("found %q: write each name, since authorities check wildcards only in the DNS", name)
-		case !ValidName(strings.ToLower(name)):
-			return fmt.Errorf("found %q, want a host name such as relay.example", name)
+		case !ok:
+			return fmt.Errorf("found %q, want a host name such as relay.example, or an IP address", name)
 		}
 	}
 	return nil

@@ -11,12 +11,12 @@ import (
 )
 
 func TestCheckNames(t *testing.T) {
-	if err := CheckNames([]string{"relay.example", "Edge1.EAST.relay.example", "xn--mnchen-3ya.example"}); err != nil {
+	if err := CheckNames([]string{"relay.example", "Edge1.EAST.relay.example", "xn--mnchen-3ya.example", "192.0.2.1", "2001:DB8::1"}); err != nil {
 		t.Error(err)
 	}
 	for name, want := range map[string]string{
 		"localhost": "host name", "relay.example:443": "host name", "https://relay.example": "host name", "../relay.example": "host name",
-		"192.0.2.1": "address", "2001:db8::1": "address", "*.relay.example": "wildcards", "-a.example": "host name", "münchen.example": "host name",
+		"0.0.0.0": "address", "fe80::1%eth0": "address", "*.relay.example": "wildcards", "-a.example": "host name", "münchen.example": "host name",
 	} {
 		if err := CheckNames([]string{name}); err == nil || !strings.Contains(err.Error(), want) {
 			t.Errorf("%s: %v, want an error about the %s", name, err, want)

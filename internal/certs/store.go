@@ -130,7 +130,7 @@ func (s *Store) logGenerated(leaf *x509.Certificate) {
 }
 
 // GetCertificate implements tls.Config.GetCertificate: it returns the first certificate that is valid for the server
-// name, or else the first of all.
+// name, or else the first of all. Without a server name it prefers one that was issued for an IP address.
 func (s *Store) GetCertificate(hello *tls.ClientHelloInfo) (*tls.Certificate, error) {
 	if managed := s.inUse.get().managed; managed != nil && isCheck(hello) {
 		if cert := managed.Answer(hello.ServerName); cert != nil {
@@ -138,7 +138,13 @@ func (s *Store) GetCertificate(hello *tls.ClientHelloInfo) (*tls.Certificate, er
 		}
 		return nil, errors.New("no authority was asked about this name")
 	}
-	cert, matched := pick(s.inUse.get().serving(), hello.ServerName)
+	serving := s.inUse.get().serving()
+	if hello.ServerName == "" {
+		if cert := pickByAddress(serving, hello.Conn); cert != nil {
+			return cert, nil
+		}
+	}
+	cert, matched := pick(serving, hello.ServerName)
 	if cert == nil {
 		return nil, errors.New("no certificate loaded")
 	}

@@ -22,28 +22,33 @@ import (
 
 // Answer returns the certificate for an authority that checks who holds a name over TLS; nil = it has not been asked to.
 // Any program that shares the folder can answer.
-func (m *Manager) Answer(name string) *tls.Certificate {
-	name = strings.ToLower(strings.TrimSuffix(name, "."))
-	if !certs.ValidName(name) {
+func (m *Manager) Answer(serverName string) *tls.Certificate {
+	name, ok := checkedName(serverName)
+	if !ok {
 		return nil
 	}
 	said := m.folder.challenge(name)
 	if said == "" {
 		return nil
 	}
-	cert, err := acmez.TLSALPN01ChallengeCert(acme.Challenge{Identifier: acme.Identifier{Type: "dns", Value: name}, KeyAuthorization: said})
+	id := acme.Identifier{Type: "dns", Value: name}
+	if certs.IsAddress(name) {
+		id.Type = "ip"
+	}
+	cert, err := acmez.TLSALPN01ChallengeCert(acme.Challenge{Identifier: id, KeyAuthorization: said})
 	if err != nil {
 		return nil
 	}
 	return cert
 }
 
-const wellKnown = "/.well-known/acme-challenge/"
+// ChallengePath begins the requests with which an authority checks a name over HTTP.
+const ChallengePath = "/.well-known/acme-challenge/"
 
 // Handler answers an authority that checks who holds a name over HTTP, and leaves all other requests to next.
 func (m *Manager) Handler(next http.Handler) http.Handler {
 	return http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
-		token, asked := strings.CutPrefix(r.URL.Path, wellKnown)
+		token, asked := strings.CutPrefix(r.URL.Path, ChallengePath)
 		if !asked {
 			next.ServeHTTP(w, r)
 			return
@@ -52,8 +57,7 @@ func (m *Manager) Handler(next http.Handler) http.Handler {
 		if host, _, err := net.SplitHostPort(name); err == nil {
 			name = host
 		}
-		name = strings.ToLower(name)
-		if certs.ValidName(name) {
+		if name, ok := certs.Identifier(name); ok {
 			if said := m.folder.challenge(name); token != "" && strings.HasPrefix(said, token+".") {
 				w.Header().Set("Content-Type", "application/octet-stream")
 				fmt.Fprint(w, said)
@@ -67,6 +71,9 @@ func (m *Manager) Handler(next http.Handler) http.Handler {
 // solvers returns the challenges that can work. acmez picks one of those that it is given at random, and tries no other
 // after an error of Present.
 func (m *Manager) solvers() (map[string]acmez.Solver, error) {
+	if m.cfg.Proxied {
+		return map[string]acmez.Solver{acme.ChallengeTypeHTTP01: &solver{m: m}}, nil
+	}
 	usable := make(map[string]acmez.Solver)
 	var errs []error
 	for _, s := range []*solver{{m: m, addr: m.cfg.ListenTLS, tls: true}, {m: m, addr: m.cfg.ListenHTTP}} {

@@ -17,7 +17,7 @@ import (
 	"fmt"
 	"io/fs"
 	"log/slog"
-	"strings"
+	"slices"
 	"sync"
 	"sync/atomic"
 	"time"
@@ -29,14 +29,19 @@ import (
 // Config configures a Manager.
 type Config struct {
 	certs.Authority
-	// Names are the host names to get certificates for.
+	// Names are the host names and IP addresses to get certificates for.
 	Names []string
+	// Optional are those of the names that may no longer lead here. Once the certificate of one has expired it is not served,
+	// and failing to get another is no error.
+	Optional []string
 	// ListenTLS and ListenHTTP are opened while the authority checks a name, for its connections to ports 443 and 80.
 	// Empty means that a listener of the program gets them, and uses Answer or Handler.
 	ListenTLS, ListenHTTP string
 	// Forwarded says that the program also has a listener that uses Answer, to which port 443 may be forwarded. The
 	// authority is then asked even if the program may not open the two ports.
 	Forwarded bool
+	// Proxied says that a proxy has ports 443 and 80, and passes requests for ChallengePath on to Handler. No port is opened.
+	Proxied bool
 	// Period is the interval at which the folder is read. Zero means a minute.
 	Period time.Duration
 	// Log receives events; nil means discard.
@@ -52,6 +57,10 @@ type Manager struct {
 	certs   atomic.Pointer[[]*tls.Certificate]
 	serving sync.WaitGroup   // listeners for the authority
 	held    map[string]*held // of Load, and then of Run
+
+	// Precheck is called before an order for a name without a valid certificate, and postpones it with an error; nil = none.
+	// Set it before Run.
+	Precheck func(ctx context.Context, name string) error
 }
 
 // New prepares a Manager. It reads no files yet.
@@ -91,7 +100,7 @@ func (m *Manager) Use(names []string) {
 func (m *Manager) setNames(names []string) {
 	lower := make([]string, len(names))
 	for i, name := range names {
-		lower[i] = strings.ToLower(name)
+		lower[i], _ = certs.Identifier(name)
 	}
 	m.names.Store(&lower)
 }
@@ -126,10 +135,10 @@ func (m *Manager) round(ctx context.Context) time.Duration {
 		if h.cert != nil && !now.Before(h.advise) {
 			m.ask(ctx, h, now)
 		}
-		if h.due(now) {
+		if h.due(now) && m.passesPrecheck(ctx, h) {
 			m.obtain(ctx, h)
 		}
-		if left := time.Until(h.wait); left > 0 && (h.cert == nil || h.failed > 0) {
+		if left := time.Until(h.wait); left > 0 && (!h.valid(now) || h.failed > 0) {
 			wait = min(wait, left)
 		}
 		if left := time.Until(h.renew); h.cert != nil && left > 0 {
@@ -140,13 +149,22 @@ func (m *Manager) round(ctx context.Context) time.Duration {
 	return max(wait, 10*time.Millisecond)
 }
 
+// passesPrecheck reports whether an order may be placed, and otherwise postpones it.
+func (m *Manager) passesPrecheck(ctx context.Context, h *held) bool {
+	if m.Precheck == nil || h.valid(time.Now()) || m.Precheck(ctx, h.name) == nil {
+		return true
+	}
+	h.postpone(time.Now())
+	return false
+}
+
 // readAll takes over certificates that are new in the folder, and returns all names.
 func (m *Manager) readAll() (all []*held) {
 	known := make(map[string]*held)
 	for _, name := range *m.names.Load() {
 		h := m.held[name]
 		if h == nil {
-			h = &held{name: name}
+			h = &held{name: name, optional: slices.Contains(m.cfg.Optional, name)}
 			h.refusedBefore(m.folder.refused(name))
 		}
 		known[name], all = h, append(all, h)
@@ -182,7 +200,7 @@ func (m *Manager) read(h *held) {
 func (m *Manager) show() {
 	var all []*tls.Certificate
 	for _, name := range *m.names.Load() {
-		if h := m.held[name]; h != nil && h.cert != nil {
+		if h := m.held[name]; h != nil && h.cert != nil && !h.lapsed(time.Now()) {
 			all = append(all, h.cert)
 		}
 	}
@@ -225,7 +243,11 @@ func (m *Manager) obtain(ctx context.Context, h *held) {
 	if answer, ok := errors.AsType[*answerError](err); ok {
 		wait = h.retryAfter(now, answer.retry)
 	}
-	if h.cert != nil && now.Before(h.cert.Leaf.NotAfter) {
+	if h.lapsed(now) {
+		m.cfg.Log.Info("no certificate for an earlier name; will retry", "name", h.name, "err", err, "wait", wait)
+		return
+	}
+	if h.valid(now) {
 		m.cfg.Log.Warn("certificate not renewed; will retry", "name", h.name, "source", m.cfg.Directory, "err", err, "wait", wait, "until", h.cert.Leaf.NotAfter)
 		return
 	}

@@ -88,7 +88,7 @@ func (m *Manager) order(ctx context.Context, h *held) (err error) {
 	}
 	chains, err := resume(ctx, c, a, h)
 	if h.placed == nil {
-		chains, err = place(ctx, c, a, h, seen)
+		chains, err = m.place(ctx, c, a, h, seen)
 	}
 	if err != nil {
 		return err
@@ -110,7 +110,7 @@ type placed struct {
 }
 
 // place makes a new order, and notes it in h once its names are validated.
-func place(ctx context.Context, c *acmez.Client, a acme.Account, h *held, seen *answers) ([]acme.Certificate, error) {
+func (m *Manager) place(ctx context.Context, c *acmez.Client, a acme.Account, h *held, seen *answers) ([]acme.Certificate, error) {
 	key, keyPEM, err := newKey()
 	if err != nil {
 		return nil, err
@@ -121,6 +121,9 @@ func place(ctx context.Context, c *acmez.Client, a acme.Account, h *held, seen *
 	}
 	params, err := acmez.OrderParametersFromCSR(a, csr)
 	if err != nil {
+		return nil, err
+	}
+	if params.Profile, err = m.profile(ctx, c, h.name); err != nil {
 		return nil, err
 	}
 	if old := h.replaces(); old != nil {

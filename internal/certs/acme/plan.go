@@ -9,9 +9,10 @@ import (
 
 // held is what is known about the certificate of one name. Its rules are told the time.
 type held struct {
-	name string
-	cert *tls.Certificate // nil = none yet
-	kept time.Time        // when its file was written
+	name     string
+	optional bool             // see [Config.Optional]
+	cert     *tls.Certificate // nil = none yet
+	kept     time.Time        // when its file was written
 
 	renew  time.Time // when to replace it
 	window time.Time // begin of the authority's suggestion for that; zero = none
@@ -36,11 +37,38 @@ const (
 	betweenAsks  = 6 * time.Hour      // about renewals
 )
 
+// After a failed precheck, the next follows this much later.
+const (
+	betweenChecks         = 5 * time.Second
+	betweenOptionalChecks = time.Hour
+)
+
+// shortLife is the lifetime below which Let's Encrypt advises to renew halfway through, and not after two thirds. That leaves a
+// six-day certificate three days for failures.
+const shortLife = 10 * 24 * time.Hour
+
+// valid reports whether there is a certificate that has not expired.
+func (h *held) valid(now time.Time) bool { return h.cert != nil && now.Before(h.cert.Leaf.NotAfter) }
+
+// lapsed reports whether the name is optional and has no valid certificate.
+func (h *held) lapsed(now time.Time) bool { return h.optional && !h.valid(now) }
+
+// postpone follows a failed precheck.
+func (h *held) postpone(now time.Time) {
+	h.wait = now.Add(betweenChecks)
+	if h.optional {
+		h.wait = now.Add(betweenOptionalChecks)
+	}
+}
+
 // has takes over a certificate whose file was written at kept.
 func (h *held) has(cert *tls.Certificate, kept time.Time) {
 	life := cert.Leaf.NotAfter.Sub(cert.Leaf.NotBefore)
 	h.cert, h.kept, h.failed, h.placed = cert, kept, 0, nil
 	h.renew = cert.Leaf.NotBefore.Add(life / 3 * 2)
+	if life < shortLife {
+		h.renew = cert.Leaf.NotBefore.Add(life / 2)
+	}
 	h.window, h.advise = time.Time{}, time.Time{}
 	if next := kept.Add(min(life/4, betweenTwo)); next.After(h.wait) { // a clock that is off would ask for more and more
 		h.wait = next
@@ -48,12 +76,16 @@ func (h *held) has(cert *tls.Certificate, kept time.Time) {
 }
 
 // suggested takes over when the authority would like the certificate to be replaced: any time in a window, at chosen.
-// The last tenth of its life is ours.
+// The last tenth of its life is ours, or two fifths of a short life: warnings about its expiry begin with a third left.
 func (h *held) suggested(begin, chosen, again time.Time) {
 	if !begin.Equal(h.window) {
 		end, life := h.cert.Leaf.NotAfter, h.cert.Leaf.NotAfter.Sub(h.cert.Leaf.NotBefore)
 		h.window, h.renew = begin, chosen
-		if latest := end.Add(-life / 10); chosen.After(latest) {
+		latest := end.Add(-life / 10)
+		if life < shortLife {
+			latest = end.Add(-life / 5 * 2)
+		}
+		if chosen.After(latest) {
 			h.renew = latest
 		}
 		// Both times are the authority's, so a window this early is a request, as before a revocation, and no clock that is off.

@@ -5,6 +5,7 @@ import (
 	"context"
 	"fmt"
 	"log/slog"
+	"net/http"
 	"sync"
 
 	"github.com/moqmesh/moqmesh/internal/certs"
@@ -20,6 +21,10 @@ var ChallengeTLS, ChallengeHTTP = ":443", ":80"
 type Config struct {
 	Cert, Key, ACME, Generate, Root []string
 	Authority                       certs.Authority
+
+	// Optional and Proxied are the fields of [acme.Config].
+	Optional []string
+	Proxied  bool
 }
 
 // Enabled reports whether there is a source of certificates.
@@ -65,7 +70,8 @@ func (c Config) Open(ctx context.Context, log *slog.Logger) (own Certificates, e
 	sources := certs.Config{Certs: c.Cert, Keys: c.Key, Generate: c.Generate, Roots: c.Root, Web: true, Log: log}
 	if len(c.ACME) > 0 {
 		own.managed = acme.New(acme.Config{
-			Authority: c.Authority, Names: c.ACME, ListenTLS: ChallengeTLS, ListenHTTP: ChallengeHTTP, Forwarded: true, Log: log,
+			Authority: c.Authority, Names: c.ACME, ListenTLS: ChallengeTLS, ListenHTTP: ChallengeHTTP, Forwarded: true,
+			Optional: c.Optional, Proxied: c.Proxied, Log: log,
 		})
 		if err := own.managed.Load(); err != nil {
 			return own, fmt.Errorf("tls.acme: %w", err)
@@ -79,6 +85,21 @@ func (c Config) Open(ctx context.Context, log *slog.Logger) (own Certificates, e
 		return own, fmt.Errorf("tls.cert: %w", err)
 	}
 	return own, nil
+}
+
+// SetPrecheck sets [acme.Manager.Precheck]. Call it before Run.
+func (c Certificates) SetPrecheck(check func(ctx context.Context, name string) error) {
+	if c.managed != nil {
+		c.managed.Precheck = check
+	}
+}
+
+// Challenges answers an ACME authority that checks a name over HTTP, and leaves all other requests to next.
+func (c Certificates) Challenges(next http.Handler) http.Handler {
+	if c.managed == nil {
+		return next
+	}
+	return c.managed.Handler(next)
 }
 
 // Run follows the files and renews certificates until ctx ends, and returns its cause.

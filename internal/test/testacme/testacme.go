@@ -63,6 +63,8 @@ type Authority struct {
 	Directory, Root string
 	// Life is how long its certificates are valid. Set it before Start; zero means 90 days.
 	Life time.Duration
+	// Profiles are further profiles, with the lifetimes of their certificates. An order that names none gets any at random.
+	Profiles map[string]time.Duration
 	// Keys, if any, are the external accounts that it requires: key ids, and keys in base64url.
 	Keys map[string]string
 
@@ -157,11 +159,15 @@ func (a *Authority) Start(t testing.TB, httpPort, tlsPort int) {
 	if life == 0 {
 		life = 90 * 24 * time.Hour
 	}
+	profiles := map[string]any{"default": map[string]any{"description": "of the test", "validityPeriod": int(life.Seconds())}}
+	for name, life := range a.Profiles {
+		profiles[name] = map[string]any{"description": "of the test", "validityPeriod": int(life.Seconds())}
+	}
 	config, err := json.Marshal(map[string]any{"pebble": map[string]any{
 		"listenAddress": a.addr, "managementListenAddress": a.management, "httpPort": httpPort, "tlsPort": tlsPort,
 		"certificate": filepath.Join(a.dir, "directory.crt"), "privateKey": filepath.Join(a.dir, "directory.key"),
 		"externalAccountBindingRequired": len(a.Keys) > 0, "externalAccountMACKeys": a.Keys, "keyAlgorithm": "ecdsa",
-		"profiles":   map[string]any{"default": map[string]any{"description": "of the test", "validityPeriod": int(life.Seconds())}},
+		"profiles":   profiles,
 		"retryAfter": map[string]any{"authz": 1, "order": 1},
 	}})
 	file := filepath.Join(a.dir, "config.json")
