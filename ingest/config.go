@@ -11,6 +11,7 @@ import (
 
 	"github.com/moqmesh/moqmesh/internal/certs"
 	"github.com/moqmesh/moqmesh/internal/config"
+	"github.com/moqmesh/moqmesh/internal/forwarded"
 	"github.com/moqmesh/moqmesh/internal/logging"
 	"github.com/moqmesh/moqmesh/internal/media/hlsindex"
 	"github.com/moqmesh/moqmesh/internal/service/expiry"
@@ -39,6 +40,8 @@ type Config struct {
 	WHIP       string   `key:"whip" help:"TCP address to listen on for WebRTC by WHIP, such as :8889; plain HTTP unless tls.cert or tls.acme is set, for use behind a proxy"`
 	WHIPUDP    string   `key:"whip_udp" help:"UDP address for WebRTC media; default: the same as whip"`
 	WHIPPublic []string `key:"whip_public" help:"IP addresses or host names, with or without a port, at which encoders reach whip_udp if this machine is behind a NAT"`
+
+	TrustedProxies []string `key:"trusted_proxies" help:"addresses and networks of proxies whose X-Forwarded-For header is trusted for WHIP"`
 
 	SRTPassphrase string `key:"srt_passphrase" secret:"yes" help:"10 to 80 characters that encrypt SRT; senders without it are refused"`
 	SRTStreamID   string `key:"srt_stream_id" secret:"yes" help:"stream id for SRT encoders that send none, such as cam.hang?token=TOKEN"`
@@ -141,6 +144,7 @@ func (c Config) Validate() (found config.Problems) {
 	found = append(found, c.Member.Validate(c.memberAPI(), "rtmp", "rtmps", "srt")...)
 	found.AddIf(!c.Member.Enabled() && c.APIKeyFile != "", "member.id", "missing: api.key_file belongs to it")
 	found = append(found, c.serverTLS().Validate()...)
+	found.Add("trusted_proxies", forwarded.Check(c.TrustedProxies)...)
 	found.AddIf(c.RTMPS != "" && !c.serverTLS().Enabled(), "rtmps", "needs tls.cert or tls.acme")
 	found.AddIf(c.WHIP == "" && c.RTMPS == "" && c.serverTLS().Enabled(), "tls.cert", "needs whip or rtmps: no other listener shows a certificate")
 	found.AddIf(c.Limits.AccountBroadcasts < 0, "limits.account_broadcasts", "want 0 or more")

@@ -17,6 +17,7 @@ import (
 	"golang.org/x/sync/errgroup"
 
 	"github.com/moqmesh/moqmesh/internal/certs"
+	"github.com/moqmesh/moqmesh/internal/forwarded"
 	"github.com/moqmesh/moqmesh/internal/service/httpserve"
 )
 
@@ -70,7 +71,9 @@ func (s *Server) serveWHIP(ctx context.Context, l net.Listener, udp net.PacketCo
 	ctx, cancel := context.WithCancel(ctx)
 	defer cancel()
 	h.ctx = ctx
-	server := httpserve.Server{Handler: h, TLS: store, ReadTimeout: 2 * handshakeTimeout, WriteTimeout: 2 * handshakeTimeout}
+	server := httpserve.Server{
+		Handler: h, TLS: store, Proxies: forwarded.Trust(s.cfg.TrustedProxies), ReadTimeout: 2 * handshakeTimeout, WriteTimeout: 2 * handshakeTimeout,
+	}
 	clients := httpserve.NewClients(httpserve.ConnectionsWithin(s.budget/2, maxConns), s.counter(errConnLimit), s.log)
 	return server.Serve(ctx, clients.Limit(l), s.log)
 }

@@ -12,6 +12,7 @@ import (
 	"github.com/moqmesh/moqmesh/internal/certs"
 	"github.com/moqmesh/moqmesh/internal/config"
 	"github.com/moqmesh/moqmesh/internal/fleet"
+	"github.com/moqmesh/moqmesh/internal/forwarded"
 	"github.com/moqmesh/moqmesh/internal/text"
 	"github.com/moqmesh/moqmesh/moq/address"
 )
@@ -45,14 +46,8 @@ func (v *Control) problems() config.Problems {
 		c.AddIf(err != nil, "relay_cert_sha256", "%v", err)
 		v.RelayCertSHA256[i] = hex.EncodeToString(sum[:]) // browsers are told digits alone
 	}
-	for _, proxy := range v.TrustedProxies {
-		_, err := ParseNetwork(proxy)
-		c.AddIf(err != nil, "trusted_proxies", "found %.80q, want an address or a network such as 10.0.0.0/8", proxy)
-	}
-	for _, network := range v.WebhookNetworks {
-		_, err := ParseNetwork(network)
-		c.AddIf(err != nil, "webhook_networks", "found %.80q, want an address or a network such as 10.0.0.0/8", network)
-	}
+	c.Add("trusted_proxies", forwarded.Check(v.TrustedProxies)...)
+	c.Add("webhook_networks", forwarded.Check(v.WebhookNetworks)...)
 	c.AddIf(v.AlertSecretFile != "" && v.AlertFormat != "json", "operator_alert_secret_file", "signs only the format json")
 	c.AddIf(v.CallsPerAddress < 0, "calls_per_address", "found %v, want 0 or more", v.CallsPerAddress)
 	c.AddIf(v.WrongKeysPerAddress < 0, "wrong_keys_per_address", "found %v, want 0 or more", v.WrongKeysPerAddress)
@@ -111,12 +106,4 @@ func isRelay(s string) bool {
 }
 
 // ParseNetwork reads an address, which is a network of its own, or a network.
-func ParseNetwork(s string) (netip.Prefix, error) {
-	s = text.Trim(s)
-	if addr, err := netip.ParseAddr(s); err == nil {
-		addr = addr.Unmap()
-		return netip.PrefixFrom(addr, addr.BitLen()), nil
-	}
-	p, err := netip.ParsePrefix(s)
-	return p.Masked(), err
-}
+func ParseNetwork(s string) (netip.Prefix, error) { return forwarded.ParseNetwork(s) }

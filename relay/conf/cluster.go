@@ -6,6 +6,7 @@ import (
 	"time"
 
 	"github.com/moqmesh/moqmesh/internal/config"
+	"github.com/moqmesh/moqmesh/internal/forwarded"
 	"github.com/moqmesh/moqmesh/internal/text"
 	"github.com/moqmesh/moqmesh/token"
 )
@@ -88,16 +89,11 @@ type AddressRange struct{ netip.Prefix }
 // SetConfig takes the written form.
 func (a *AddressRange) SetConfig(v any) error {
 	s, _ := v.(string)
-	s = text.Trim(s)
-	if p, err := netip.ParsePrefix(s); err == nil {
-		a.Prefix = p.Masked()
-		return nil
+	network, err := forwarded.ParseNetwork(s)
+	if err != nil {
+		return fmt.Errorf("found %q, want %s", text.Trim(s), a.Form())
 	}
-	addr, err := netip.ParseAddr(s)
-	if err != nil || addr.Zone() != "" {
-		return fmt.Errorf("found %q, want %s", s, a.Form())
-	}
-	a.Prefix = netip.PrefixFrom(addr, addr.BitLen())
+	a.Prefix = network
 	return nil
 }
 

@@ -13,6 +13,7 @@ import (
 	"github.com/moqmesh/moqmesh/internal/build"
 	"github.com/moqmesh/moqmesh/internal/certs"
 	"github.com/moqmesh/moqmesh/internal/config"
+	"github.com/moqmesh/moqmesh/internal/forwarded"
 	"github.com/moqmesh/moqmesh/internal/logging"
 	"github.com/moqmesh/moqmesh/internal/service/httpgate"
 	"github.com/moqmesh/moqmesh/internal/service/member/memberconf"
@@ -43,6 +44,8 @@ type Config struct {
 	Clips      Clips               `key:"clips"`
 	Auth       httpgate.Auth       `key:"auth"`
 	SessionLog httpgate.SessionLog `key:"session_log"`
+
+	TrustedProxies []string `key:"trusted_proxies" help:"addresses and networks of proxies whose X-Forwarded-For header is trusted"`
 
 	InternalListen config.HostPort `key:"internal.listen" was:"internal_listen" help:"TCP address for /metrics, /health and /ready in plain HTTP; keep it on loopback"`
 	Logging        logging.Config  `key:"log"`
@@ -126,6 +129,7 @@ func (c Config) Validate() config.Problems {
 	found = append(found, c.Member.Validate(memberconf.API(c.API))...)
 	found = append(found, c.S3.validate()...)
 	found = append(found, c.Auth.Validate()...)
+	found.Add("trusted_proxies", forwarded.Check(c.TrustedProxies)...)
 	return append(found, c.SessionLog.Validate()...)
 }
 

@@ -7,6 +7,7 @@ import (
 	"github.com/prometheus/client_golang/prometheus"
 
 	"github.com/moqmesh/moqmesh/archive/internal/conf"
+	"github.com/moqmesh/moqmesh/internal/forwarded"
 	"github.com/moqmesh/moqmesh/internal/proc"
 	"github.com/moqmesh/moqmesh/internal/service/expiry"
 	"github.com/moqmesh/moqmesh/internal/service/httpserve"
@@ -28,6 +29,7 @@ func (s *Server) listen(ctx context.Context, cfg conf.Config) (err error) {
 	public := httpserve.Port{Key: "listen", Kind: "http", Addr: cfg.Listen, Clients: clients, Server: httpserve.Server{
 		Handler: s.publicHandler(), TLS: s.certs.Store, ReadHeaderTimeout: requestTimeout, WriteTimeout: requestTimeout,
 		Grace: time.Second, CancelRequests: true, // so downloads end at once, and are then metered
+		Proxies: forwarded.Trust(cfg.TrustedProxies),
 	}}
 	ready := func(context.Context) error { return s.ready() }
 	monitoring := httpserve.Monitoring(ready, prometheus.CollectorFunc(s.collect), s.expiry())

@@ -12,6 +12,7 @@ import (
 	"github.com/moqmesh/moqmesh/hls/internal/message"
 	"github.com/moqmesh/moqmesh/internal/certs"
 	"github.com/moqmesh/moqmesh/internal/config"
+	"github.com/moqmesh/moqmesh/internal/forwarded"
 	"github.com/moqmesh/moqmesh/internal/logging"
 	"github.com/moqmesh/moqmesh/internal/media/hlsindex"
 	"github.com/moqmesh/moqmesh/internal/service/httpgate"
@@ -25,6 +26,7 @@ import (
 type Config struct {
 	Listen         config.HostPort `key:"listen" help:"TCP address for plain HTTP, such as :8888, for a CDN or a proxy in front"`
 	InternalListen config.HostPort `key:"internal.listen" was:"internal_listen" help:"TCP address for /metrics, /health and /ready in plain HTTP; keep it on loopback"`
+	TrustedProxies []string        `key:"trusted_proxies" help:"addresses and networks of proxies whose X-Forwarded-For header is trusted"`
 
 	Connect    relaylink.Config    `key:"connect"`
 	API        memberconf.API      `key:"api"`
@@ -105,8 +107,9 @@ func (c Config) connectionsWithin(budget int64) int {
 func Default() Config {
 	return Config{
 		ACME: certs.DefaultAuthority, Index: Index{Own: true, Part: hlsindex.DefaultPart},
-		Limits:     Limits{Broadcasts: 1000},
-		SessionLog: httpgate.DefaultSessionLog, Logging: logging.Default,
+		Limits:         Limits{Broadcasts: 1000},
+		TrustedProxies: []string{"127.0.0.0/8", "10.0.0.0/8", "172.16.0.0/12", "192.168.0.0/16", "::1", "fc00::/7"},
+		SessionLog:     httpgate.DefaultSessionLog, Logging: logging.Default,
 	}
 }
 
@@ -122,6 +125,7 @@ func Schema(version string) *config.Schema[Config] {
 func (c Config) Validate() config.Problems {
 	found := slices.Concat(c.Connect.Validate(), c.Auth.Validate(), c.SessionLog.Validate(), c.serverTLS().Validate())
 	found = append(found, c.Member.Validate(c.API)...)
+	found.Add("trusted_proxies", forwarded.Check(c.TrustedProxies)...)
 	found.AddIf(!c.Member.Enabled() && c.API != memberconf.API{}, "member.id", "missing: api.url and api.key_file belong to it")
 	found.AddIf(c.Member.Enabled() && c.Auth.ScopeFile == "", "auth.scope_file", "missing: a member keeps the keys of the control API there")
 	secure := c.serverTLS().Enabled()

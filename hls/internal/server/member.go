@@ -82,12 +82,6 @@ func (s *Service) countViewer(r *http.Request, grant auth.Grant) error {
 	return nil
 }
 
-// localProxies may say whom they forward for. A client that lies gains no more than by changing its User-Agent.
-var localProxies = forwarded.Proxies{
-	netip.MustParsePrefix("127.0.0.0/8"), netip.MustParsePrefix("10.0.0.0/8"), netip.MustParsePrefix("172.16.0.0/12"),
-	netip.MustParsePrefix("192.168.0.0/16"), netip.MustParsePrefix("::1/128"), netip.MustParsePrefix("fc00::/7"),
-}
-
 var clientSeed = maphash.MakeSeed()
 
 // clientOf tells viewers without a token apart, without keeping their addresses.
@@ -96,5 +90,5 @@ func clientOf(r *http.Request) uint64 {
 		address netip.Addr
 		agent   string
 	}
-	return maphash.Comparable(clientSeed, client{localProxies.Client(r), r.UserAgent()})
+	return maphash.Comparable(clientSeed, client{forwarded.Peer(r.RemoteAddr), r.UserAgent()})
 }

@@ -10,6 +10,7 @@ import (
 	"github.com/moqmesh/moqmesh/hls/internal/upstream"
 	"github.com/moqmesh/moqmesh/internal/certs"
 	"github.com/moqmesh/moqmesh/internal/config"
+	"github.com/moqmesh/moqmesh/internal/forwarded"
 	"github.com/moqmesh/moqmesh/internal/proc"
 	"github.com/moqmesh/moqmesh/internal/service/expiry"
 	"github.com/moqmesh/moqmesh/internal/service/httpserve"
@@ -75,7 +76,7 @@ func (s *Server) publicPort(key, kind string, addr config.HostPort, store *certs
 	clients.Shortages = &s.service.shortages
 	return httpserve.Port{Key: key, Kind: kind, Addr: addr, Clients: clients, Server: httpserve.Server{
 		Handler: s.service, TLS: store, ReadHeaderTimeout: requestTimeout, WriteTimeout: responseTimeout, Grace: shutdownTimeout,
-		Trunks: true,
+		Trunks: true, Proxies: forwarded.Trust(s.cfg.TrustedProxies),
 	}}
 }
 

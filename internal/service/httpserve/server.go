@@ -16,6 +16,7 @@ import (
 	"time"
 
 	"github.com/moqmesh/moqmesh/internal/certs"
+	"github.com/moqmesh/moqmesh/internal/forwarded"
 	"github.com/moqmesh/moqmesh/internal/throttle"
 )
 
@@ -26,6 +27,13 @@ const MaxHeaderBytes = 32 << 10
 type Server struct {
 	Handler http.Handler
 	TLS     *certs.Store // nil = plain HTTP
+	// OnHello is called with the first message of each TLS client; nil = nothing is.
+	OnHello func(*tls.ClientHelloInfo)
+
+	// Proxies are trusted to name their clients, which Handler then finds in a request's RemoteAddr.
+	Proxies forwarded.Proxies
+	// HTTP1ForProxies keeps Proxies from using HTTP/2, where closing one connection at the limit would cut many clients off.
+	HTTP1ForProxies bool
 
 	// These are the timeouts of [http.Server]; 0 = none, but a minute for IdleTimeout.
 	ReadHeaderTimeout, ReadTimeout, WriteTimeout, IdleTimeout time.Duration
@@ -51,7 +59,7 @@ func (s Server) Serve(ctx context.Context, l net.Listener, log *slog.Logger) err
 	}
 	shared, limited := l.(sharedListener)
 	if s.TLS != nil {
-		l = tls.NewListener(l, s.TLS.TLS("h2", "http/1.1"))
+		l = tls.NewListener(l, s.tlsConfig())
 	}
 	stopped := make(chan struct{})
 	stop := context.AfterFunc(ctx, func() {
@@ -74,7 +82,7 @@ func (s Server) Serve(ctx context.Context, l net.Listener, log *slog.Logger) err
 
 func (s Server) httpServer(log *slog.Logger) *http.Server {
 	return &http.Server{
-		Handler: logPanics(countRequests(linkToFront(s.Handler)), log), ConnContext: withClient,
+		Handler: logPanics(countRequests(resolveClients(s.Proxies, linkToFront(s.Handler))), log), ConnContext: withClient,
 		ReadHeaderTimeout: s.ReadHeaderTimeout, ReadTimeout: s.ReadTimeout, WriteTimeout: s.WriteTimeout,
 		IdleTimeout: cmp.Or(s.IdleTimeout, time.Minute), MaxHeaderBytes: MaxHeaderBytes,
 		HTTP2:    &http.HTTP2Config{MaxConcurrentStreams: 250},

@@ -51,6 +51,9 @@ func (p Plan) reader(part string, s Service) Layers {
 func (p Plan) service(part string, s Service) Layers {
 	l := newLayers(s.Internal, Values{"connect.urls": p.Origins, "tls.cert": nil, "tls.acme": nil})
 	p.addTrust(l)
+	if part != TranscodePart {
+		l.Defaults["trusted_proxies"] = []string{loopback}
+	}
 	if p.API == "" {
 		return l
 	}
