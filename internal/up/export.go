@@ -31,6 +31,8 @@ func Export(ctx context.Context, o Options, dir string) error {
 		return err
 	case record.Stream.ID == "":
 		return fmt.Errorf("%s holds no server: run 'moqmesh up' once first", o.Folder)
+	case p.behindProxy() || p.dialled().web != p.Port:
+		return errors.New("exported programs have public ports of their own, which no proxy or mapping leads to: add --http-listen= --public-url= and the name")
 	}
 	if dir, err = filepath.Abs(dir); err != nil {
 		return err
@@ -106,7 +108,7 @@ func (p *layout) ownTLS(prefix string) plan.Values {
 	} else if a := t.Authority; t.ACME != nil {
 		maps.Copy(v, plan.Values{
 			prefix + "acme": t.ACME, "acme.directory": a.Directory, "acme.root": a.Root, "acme.email": a.Email,
-			"acme.folder": a.Folder, "acme.eab_key_id": a.KeyID, "acme.eab_key_file": a.KeyFile,
+			"acme.folder": a.Folder, "acme.profile": a.Profile, "acme.eab_key_id": a.KeyID, "acme.eab_key_file": a.KeyFile,
 		})
 	}
 	return v

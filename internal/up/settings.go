@@ -8,10 +8,10 @@ package up
 
 import (
 	"cmp"
+	"errors"
 	"net"
 	"net/netip"
 	"strconv"
-	"strings"
 
 	"github.com/moqmesh/moqmesh/internal/certs"
 	"github.com/moqmesh/moqmesh/internal/config"
@@ -21,11 +21,17 @@ import (
 
 // Settings are the content of up.toml.
 type Settings struct {
-	Name   string `key:"name" help:"public host name of this machine; without one, or with localhost, only this machine can connect"`
+	Name   string `key:"name" help:"public host name or IP address of this machine; without one, or with localhost, only this machine can connect"`
 	Region string `key:"region" help:"id of the first server's region"`
 	Bind   string `key:"bind" help:"IP address to listen on; default: all, or 127.0.0.1 without a name"`
 
-	Port      int `key:"port" help:"TCP port for HTTPS, and UDP port for QUIC; default: 443, or 4443 without a name"`
+	PublicURL      string          `key:"public_url" help:"https:// URL at which viewers reach this server, if a proxy or a port mapping is in between; it sets the name"`
+	Public         MappedPorts     `key:"public_ports"`
+	HTTPListen     config.HostPort `key:"http_listen" help:"address for plain HTTP from a proxy that ends TLS, such as 127.0.0.1:8080; port is then only opened for QUIC"`
+	TrustedProxies []string        `key:"trusted_proxies" help:"addresses and networks of proxies whose X-Forwarded-For header is trusted; default: loopback if http_listen is there"`
+	EarlierNames   []string        `key:"earlier_names" flag:"-" help:"other names that keep working; default: those that this machine has had"`
+
+	Port      int `key:"port" help:"TCP port for HTTPS, and UDP port for QUIC; default: that of public_url, or 443, or 4443 without a name"`
 	RTMPPort  int `key:"rtmp_port" help:"TCP port for RTMP; 0 = off"`
 	RTMPSPort int `key:"rtmps_port" help:"TCP port for RTMP over TLS; 0 = off"`
 	SRTPort   int `key:"srt_port" help:"UDP port for SRT; 0 = off"`
@@ -63,25 +69,27 @@ func (s Settings) local() bool { return s.Name == loopback }
 
 // complete sets the values that depend on others, and reports what is wrong.
 func (s *Settings) complete(acmeFolder string) (found config.Problems) {
-	if s.Name = strings.TrimSuffix(strings.ToLower(s.Name), "."); s.Name == "" || s.Name == "localhost" {
+	s.Name, _ = certs.Identifier(s.Name)
+	found = s.readPublicURL()
+	if s.Name == "" || s.Name == "localhost" {
 		s.Name = loopback // for localhost, Chromium's WebTransport tries only ::1
 	}
 	if s.local() {
 		found.AddIf(s.Cert != "", "tls.cert", "needs the name of this machine, as in 'moqmesh up live.example.com'")
 		found.AddIf(s.Bind != "" && s.Bind != loopback, "bind", "needs the name of this machine: without one there is no TLS")
 		s.Bind, s.Port = loopback, cmp.Or(s.Port, 4443)
-	} else if _, err := netip.ParseAddr(s.Name); err == nil {
-		found.AddIf(s.Cert == "", "name", "an IP address needs your own certificate: set tls.cert and tls.key, or use a host name")
-	} else {
-		found.AddIf(!certs.ValidName(s.Name), "name", "want a host name such as live.example.com, without https:// or a port")
+	} else if _, ok := certs.Identifier(s.Name); !ok && s.PublicURL == "" {
+		found.Add("name", errors.New("want a host name such as live.example.com, or an IP address, without https:// or a port"))
 	}
-	s.Port, s.ACME.Folder = cmp.Or(s.Port, 443), cmp.Or(s.ACME.Folder, acmeFolder)
+	s.Port, s.ACME.Folder = cmp.Or(s.Port, s.Public.web, 443), cmp.Or(s.ACME.Folder, acmeFolder)
+	found = append(found, s.completeProxy()...)
+	found = append(found, s.completeEarlierNames()...)
 	_, err := netip.ParseAddr(s.Bind)
 	found.AddIf(s.Bind != "" && err != nil, "bind", "want an IP address of this machine, without a port")
 	found.Add("region", fleet.CheckID(s.Region))
 	found = append(found, s.Memory.validate()...)
 	ports := s.publicPorts(false)
-	for i, p := range ports[1:] { // the first two are one setting
+	for i, p := range ports[1:] { // the first is checked with the second, or as an address
 		for _, other := range ports[:i+1] {
 			found.AddIf(other.network == p.network && other.number == p.number, p.key, "is the same as %s", other.key)
 		}
@@ -101,7 +109,7 @@ func (s Settings) tls() servertls.Config {
 	case s.Cert != "":
 		return servertls.Config{Cert: []string{s.Cert}, Key: []string{s.Key}}
 	}
-	return servertls.Config{ACME: []string{s.Name}, Authority: s.ACME}
+	return servertls.Config{ACME: s.names(), Authority: s.ACME, Optional: s.EarlierNames, Proxied: s.behindProxy()}
 }
 
 // listen returns the address on which a public port is opened; "" for port 0.
@@ -110,21 +118,4 @@ func (s Settings) listen(port int) string {
 		return ""
 	}
 	return net.JoinHostPort(s.Bind, strconv.Itoa(port))
-}
-
-// url returns the public URL of a port, without a path.
-func (s Settings) url(scheme string, port int) string {
-	address := net.JoinHostPort(s.Name, strconv.Itoa(port))
-	if scheme == "https" {
-		address = strings.TrimSuffix(address, ":443")
-	}
-	return scheme + "://" + address
-}
-
-// webURL returns the URL at which a port serves HTTP.
-func (s Settings) webURL(port int) string {
-	if s.local() {
-		return s.url("http", port) + "/"
-	}
-	return s.url("https", port) + "/"
 }

@@ -63,15 +63,11 @@ func Show(ctx context.Context, o Options) (Summary, error) {
 }
 
 func (p *layout) baseSummary() Summary {
-	s := Summary{Folder: string(p.folder), Node: p.node(), Region: p.Region, Relay: p.relayURL(), API: p.webURL(p.Port)}
+	s := Summary{Folder: string(p.folder), Node: p.node(), Region: p.Region, Relay: p.relayURL(), API: p.publicURL()}
 	if p.member != nil {
 		s.Member, s.Region, s.API = true, p.member.Region, p.member.API
 	}
-	for _, port := range p.publicPorts(p.member != nil) {
-		if !p.local() {
-			s.Ports = append(s.Ports, fmt.Sprintf("%d/%s", port.number, port.network))
-		}
-	}
+	s.Ports = p.firewallPorts(p.member != nil)
 	return s
 }
 

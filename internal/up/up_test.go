@@ -46,7 +46,7 @@ func folderWith(t *testing.T, settings string) state.Folder {
 func TestMistakesHaveTheirPlaces(t *testing.T) {
 	for settings, want := range map[string]string{
 		`name = "https://live.example.com"`: "up.toml:1:1: name: want a host name",
-		`name = "192.0.2.1"`:                "needs your own certificate",
+		`name = "10.0.2.1"`:                 "10.0.2.1 is not a public address",
 		`bind = "0.0.0.0"`:                  "up.toml:1:1: bind: needs the name",
 		"rtmp_port = 4443":                  "rtmp_port: is the same as port",
 		"port = 70000":                      "up.toml:1:1: port: found 70000",

@@ -32,7 +32,7 @@ type Control struct {
 func (p Plan) Control(c Control) Layers {
 	fixed := Values{
 		"listen": c.Listen, "public_url": c.PublicURL, "trusted_proxies": []string{loopback}, "tls": nil,
-		"fleet_file": filepath.Join(p.RunDir, "fleet.json"),
+		"fleet_file":     filepath.Join(p.RunDir, "fleet.json"),
 		"meter_key_file": p.Folder.Path(state.MeterKey), "operator_key_file": p.Folder.Path(state.OperatorKey),
 	}
 	if !c.Postgres {

@@ -18,6 +18,8 @@ type Relay struct {
 	TCP                            string // the address for services that connect without TLS; "" = none
 	Admin, Internal, AgentInternal string
 
+	Certificates []string // files that each hold a certificate and its key; nil = the folder's one
+
 	PeersURL string // the result of [PeersURL]; "" = the relay dials nobody
 	Joined   bool   // whether the relay has joined the fleet of another machine
 }
@@ -29,7 +31,10 @@ func PeersURL(api, nodeToken string) string {
 
 // Relay returns the settings of a relay.
 func (p Plan) Relay(r Relay) Layers {
-	certificate := []string{p.Folder.Path(state.Certificate)}
+	certificate := r.Certificates
+	if certificate == nil {
+		certificate = []string{p.Folder.Path(state.Certificate)}
+	}
 	l := newLayers(r.Internal, Values{
 		"listen.bind": r.Listen, "listen.tls.cert": certificate, "listen.tls.key": certificate, "listen.tls.acme": nil,
 		"web.http.listen": r.Web, "web.trusted_proxies": []string{loopback},
