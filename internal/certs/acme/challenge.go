@@ -27,7 +27,7 @@ func (m *Manager) Answer(serverName string) *tls.Certificate {
 	if !ok {
 		return nil
 	}
-	said := m.folder.challenge(name)
+	said := m.challenge(name)
 	if said == "" {
 		return nil
 	}
@@ -58,7 +58,7 @@ func (m *Manager) Handler(next http.Handler) http.Handler {
 			name = host
 		}
 		if name, ok := certs.Identifier(name); ok {
-			if said := m.folder.challenge(name); token != "" && strings.HasPrefix(said, token+".") {
+			if said := m.challenge(name); token != "" && strings.HasPrefix(said, token+".") {
 				w.Header().Set("Content-Type", "application/octet-stream")
 				fmt.Fprint(w, said)
 				return
@@ -86,6 +86,7 @@ func (m *Manager) solvers() (map[string]acmez.Solver, error) {
 			errs = append(errs, err)
 		case s.tls:
 			usable[acme.ChallengeTypeTLSALPN01] = s
+		case s.addr != "" && m.sharedStore() != nil && len(usable) > 0: // the other hosts do not open port 80 meanwhile
 		default:
 			usable[acme.ChallengeTypeHTTP01] = s
 		}
@@ -122,8 +123,8 @@ func (s *solver) listen() (net.Listener, error) {
 }
 
 // Present implements acmez.Solver.
-func (s *solver) Present(_ context.Context, c acme.Challenge) error {
-	if err := s.m.folder.write(c.Identifier.Value+".challenge", []byte(c.KeyAuthorization)); err != nil {
+func (s *solver) Present(ctx context.Context, c acme.Challenge) error {
+	if err := s.m.present(ctx, c.Identifier.Value, c.KeyAuthorization); err != nil {
 		return err
 	}
 	ln, err := s.listen()
@@ -153,12 +154,12 @@ func (s *solver) Present(_ context.Context, c acme.Challenge) error {
 }
 
 // CleanUp implements acmez.Solver.
-func (s *solver) CleanUp(_ context.Context, c acme.Challenge) error {
+func (s *solver) CleanUp(ctx context.Context, c acme.Challenge) error {
 	s.mu.Lock()
 	defer s.mu.Unlock()
 	if s.srv != nil {
 		s.srv.Close()
 		s.srv = nil
 	}
-	return os.Remove(s.m.folder.path(c.Identifier.Value + ".challenge"))
+	return s.m.withdraw(ctx, c.Identifier.Value)
 }

@@ -2,7 +2,7 @@
 //
 // A [Manager] is the [certs.Managed] of one or more stores. It asks for one certificate a name, so that a name that the
 // authority refuses costs the others nothing, and proves by TLS-ALPN-01 or HTTP-01 that the host answers to it. Programs
-// that share the folder take turns, answer for each other and use the same certificates.
+// that share the folder, or a [Shared] store, take turns, answer for each other and use the same certificates.
 //
 // The protocol is that of the library acmez, on which Caddy's certmagic builds. Certmagic itself makes a relay 11 % larger
 // (acmez 1 %), most of it for DNS providers and a second log. Autocert, of the same size as acmez, does not ask the authority
@@ -21,6 +21,8 @@ import (
 	"sync"
 	"sync/atomic"
 	"time"
+
+	"golang.org/x/sync/singleflight"
 
 	"github.com/moqmesh/moqmesh/internal/certs"
 	"github.com/moqmesh/moqmesh/internal/fsutil"
@@ -53,10 +55,13 @@ type Manager struct {
 	cfg     Config
 	folder  folder
 	names   atomic.Pointer[[]string]
-	renamed chan struct{} // signals Run that there are other names
+	renamed chan struct{} // signals Run that there are other names, or another shared store
 	certs   atomic.Pointer[[]*tls.Certificate]
 	serving sync.WaitGroup   // listeners for the authority
 	held    map[string]*held // of Load, and then of Run
+
+	shared     atomic.Pointer[Shared]
+	challenges singleflight.Group // queries of the shared store, by name
 
 	// Precheck is called before an order for a name without a valid certificate, and postpones it with an error; nil = none.
 	// Set it before Run.
@@ -91,6 +96,11 @@ func (m *Manager) Load() error {
 // Use replaces the names.
 func (m *Manager) Use(names []string) {
 	m.setNames(names)
+	m.wake()
+}
+
+// wake has Run begin its next round now.
+func (m *Manager) wake() {
 	select {
 	case m.renamed <- struct{}{}:
 	default:
@@ -130,6 +140,7 @@ func (m *Manager) round(ctx context.Context) time.Duration {
 		m.cfg.Log.Error("no folder for certificates", "err", err)
 		return wait
 	}
+	m.exchangeAll(ctx)
 	for _, h := range m.readAll() {
 		now := time.Now()
 		if h.cert != nil && !now.Before(h.advise) {
@@ -212,7 +223,7 @@ const turn = 2 * time.Second
 
 // obtain asks for a certificate, if it is our turn and no other program has got one.
 func (m *Manager) obtain(ctx context.Context, h *held) {
-	unlock, err := m.folder.lock()
+	unlock, err := m.lock(ctx, h.name)
 	if errors.Is(err, fsutil.ErrLocked) {
 		h.wait = time.Now().Add(turn)
 		return

@@ -94,6 +94,13 @@ func (c Certificates) SetPrecheck(check func(ctx context.Context, name string) e
 	}
 }
 
+// Share calls [acme.Manager.Share].
+func (c Certificates) Share(s acme.Shared) {
+	if c.managed != nil {
+		c.managed.Share(s)
+	}
+}
+
 // Challenges answers an ACME authority that checks a name over HTTP, and leaves all other requests to next.
 func (c Certificates) Challenges(next http.Handler) http.Handler {
 	if c.managed == nil {
