@@ -73,6 +73,11 @@ func (s Service) Await(ctx context.Context, ready Probe) error {
 func poll(ctx context.Context, timeout time.Duration, ready Probe) error {
 	ctx, cancel := context.WithTimeoutCause(ctx, timeout, fmt.Errorf("not ready within %v", timeout))
 	defer cancel()
+	return Poll(ctx, ready)
+}
+
+// Poll waits until a probe succeeds, or ctx ends.
+func Poll(ctx context.Context, ready Probe) error {
 	for range timing.Ticks(ctx, pollInterval) {
 		if ready(ctx) {
 			return nil

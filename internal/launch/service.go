@@ -2,6 +2,7 @@ package launch
 
 import (
 	"context"
+	"errors"
 	"fmt"
 	"io"
 	"os"
@@ -13,6 +14,9 @@ import (
 
 // serviceTimeout is how long a program may take to start, or to end before it is killed.
 const serviceTimeout = 15 * time.Second
+
+// ErrRestart, as the cause with which the context of [Service.Run] ends, means that the program is about to be started again.
+var ErrRestart = errors.New("restarting")
 
 // Service is a program that is restarted when it exits.
 type Service struct {
@@ -31,6 +35,12 @@ type Service struct {
 	Files    []*os.File // that it inherits
 	// Kill kills the program with each value, as "kill -9" does.
 	Kill <-chan struct{}
+	// Drain is how long the program is set to go on working after its stop signal. It is killed 15 seconds after that.
+	Drain time.Duration
+	// Started, unless nil, is called with each process of the program.
+	Started func(*Process)
+	// Ended, unless nil, is called when the program has ended by itself or cannot be started. The error has the end of its log.
+	Ended func(error)
 }
 
 // Run runs the program until ctx ends, then interrupts it, waits and returns nil. That it
@@ -41,6 +51,9 @@ func (s Service) Run(ctx context.Context) error {
 		killed, err := s.once(ctx)
 		if err == nil {
 			return nil
+		}
+		if s.Ended != nil {
+			s.Ended(s.Log.explain(err))
 		}
 		ran := time.Since(began)
 		if s.MaxAgain == 0 && (s.Again == 0 || !killed && ran < s.Again) {
@@ -71,7 +84,10 @@ func (s Service) once(ctx context.Context) (killed bool, err error) {
 	if err != nil {
 		return false, err
 	}
-	defer p.Stop(os.Interrupt, serviceTimeout)
+	defer p.Stop(os.Interrupt, s.Drain+serviceTimeout)
+	if s.Started != nil {
+		s.Started(p)
+	}
 	if s.PIDFile != "" {
 		if err := writePID(s.PIDFile, p.PID()); err != nil && s.MaxAgain == 0 {
 			return false, err

@@ -55,6 +55,21 @@ func (s Settings[C]) CheckFile(ctx context.Context, content []byte) config.Probl
 	return nil
 }
 
+// Parse returns the settings in the content of a valid configuration file.
+func (s Settings[C]) Parse(content []byte) C {
+	cfg, _, _ := s.loadFile(fileWith(content))
+	return cfg
+}
+
+// NeedsRestart reports whether a program that runs with one configuration file has to be restarted to take up another. If
+// not, SIGHUP is enough.
+func (s Settings[C]) NeedsRestart(before, after []byte) bool {
+	old, _, oldProblems := s.loadFile(fileWith(before))
+	next, _, problems := s.loadFile(fileWith(after))
+	fixed := func(c config.Change) bool { return !c.Live }
+	return len(oldProblems)+len(problems) > 0 || slices.ContainsFunc(s.Schema.Changes(old, next), fixed)
+}
+
 func fileWith(content []byte) checkedFile {
 	return checkedFile{"settings.toml", func() ([]byte, error) { return content, nil }}
 }

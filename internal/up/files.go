@@ -6,6 +6,7 @@ import (
 	"maps"
 	"slices"
 	"strings"
+	"time"
 
 	"github.com/moqmesh/moqmesh/archive"
 	controlconf "github.com/moqmesh/moqmesh/control/conf"
@@ -23,6 +24,7 @@ import (
 type program interface {
 	ValidateFile([]byte) config.Problems
 	CheckFile(context.Context, []byte) config.Problems
+	NeedsRestart(before, after []byte) bool
 }
 
 func programs() map[string]program {
@@ -30,6 +32,17 @@ func programs() map[string]program {
 		plan.RelayPart: relayconf.Settings(), plan.MeterPart: meter.Settings(), plan.ControlPart: controlconf.Settings(),
 		plan.IngestPart: ingest.Settings(), plan.ArchivePart: archive.Settings(), plan.HLSPart: hls.Settings(), plan.TranscodePart: transcode.Settings(),
 	}
+}
+
+// drainTimeout returns how long a part with a valid configuration file goes on working after its stop signal.
+func drainTimeout(part string, content []byte) time.Duration {
+	switch part {
+	case plan.RelayPart:
+		return relayconf.Settings().Parse(content).DrainTimeout
+	case plan.ControlPart:
+		return controlconf.Settings().Parse(content).ShutdownPatience
+	}
+	return 0
 }
 
 // checkFiles reports the files that the user's tables name and that cannot be used. Generated files may not exist yet.

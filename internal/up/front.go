@@ -81,8 +81,9 @@ func routeWHIP(unchanged, stripped http.Handler) http.Handler {
 	})
 }
 
-// serveFront serves the public TCP port and keeps the certificate, until ctx ends.
-func (m *machine) serveFront(ctx context.Context, handler http.Handler) error {
+// serveFront serves the public TCP port and keeps the certificate, until ctx ends. It takes the port from kept if that has it,
+// and leaves it there.
+func (m *machine) serveFront(ctx context.Context, handler http.Handler, kept *keptPort) error {
 	limit := newFrontLimit(httpserve.ConnectionsWithin(proc.Budget(), maxConnections), m.log)
 	server := httpserve.Server{Handler: httpserve.Front(handler), ReadHeaderTimeout: 10 * time.Second, Grace: time.Second}
 	if !m.local() {
@@ -90,8 +91,13 @@ func (m *machine) serveFront(ctx context.Context, handler http.Handler) error {
 	}
 	ports, err := httpserve.Listen(ctx, m.log, httpserve.Port{
 		Key: "port", Kind: "web", Addr: config.HostPort(m.listen(m.Port)), Server: server, Clients: limit.clients, Gather: true,
+		Open: kept.socket,
 	}, httpserve.InternalPort(m.FrontListen, limit.monitoring()))
 	if err != nil {
+		return err
+	}
+	if err := kept.keep(ports.Socket("web")); err != nil {
+		ports.Close()
 		return err
 	}
 	// The check uses the socket that is served afterwards. A second one might fail to bind, because parts are starting,

@@ -35,7 +35,7 @@ func (n onNotice) Write(notice []byte) (int, error) {
 func TestFrontKeepsItsPortAfterCheckingTheName(t *testing.T) {
 	free, err := ports.Free("127.0.0.1", 1)
 	check(t, err)
-	m := &machine{layout: &layout{}, log: slog.New(slog.DiscardHandler)}
+	m := &machine{layout: &layout{}, supervisor: &supervisor{log: slog.New(slog.DiscardHandler)}}
 	m.Name, m.Bind, m.Port = "127.0.0.1", "127.0.0.1", int(netip.MustParseAddrPort(free[0]).Port())
 	missing := filepath.Join(t.TempDir(), "missing.pem") // the name is checked only while there is no certificate
 	m.certs.Store, err = certs.New(certs.Config{Certs: []string{missing}, Keys: []string{missing}})
@@ -52,7 +52,7 @@ func TestFrontKeepsItsPortAfterCheckingTheName(t *testing.T) {
 	defer front.Wait()
 	ctx, stop := context.WithCancel(t.Context())
 	defer stop()
-	front.Go(func() { dialled <- m.serveFront(ctx, http.NotFoundHandler()) })
+	front.Go(func() { dialled <- m.serveFront(ctx, http.NotFoundHandler(), &keptPort{opened: newLatch()}) })
 	check(t, <-dialled)
 	defer conn.Close()
 

@@ -8,11 +8,12 @@ import (
 	"github.com/moqmesh/moqmesh/internal/config"
 	"github.com/moqmesh/moqmesh/internal/controlapi/apitypes"
 	"github.com/moqmesh/moqmesh/internal/ports"
+	"github.com/moqmesh/moqmesh/internal/service/servertls"
 	"github.com/moqmesh/moqmesh/internal/up/plan"
 	"github.com/moqmesh/moqmesh/internal/up/state"
 )
 
-// layout is everything that the configuration files follow from.
+// layout is everything that the configuration files follow from. Once a machine runs with it, it does not change.
 type layout struct {
 	Settings
 	folder state.Folder
@@ -21,6 +22,8 @@ type layout struct {
 	pin    string // SHA-256 of the self-signed certificate, without a name
 	// meterKey is the key from which the first server's node token follows; "" = it has not been read yet.
 	meterKey string
+	budget   budget
+	certs    servertls.Certificates
 
 	overriding   []string // flags whose settings are in the file too
 	noTranscoder string   // why a server runs none; "" = it does

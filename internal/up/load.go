@@ -27,6 +27,8 @@ type Options struct {
 	Bin         string // folder of the programs
 	Verbose     bool   // pass on the whole logs, and not only warnings
 	Notices     io.Writer
+	// Hangups asks for a reload with each value.
+	Hangups <-chan os.Signal
 	// Ready is called once everything has started. Its summary has keys and links only with Secrets.
 	Ready   func(Summary)
 	Secrets bool

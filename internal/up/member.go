@@ -38,11 +38,11 @@ const (
 var ErrRemoved = errors.New("this relay was removed from the fleet; to add it again, get a new ticket with 'moqmesh fleet invite'")
 
 // chooseRole decides between server and member, and refuses to turn one into the other.
-func (m *machine) chooseRole() error {
+func (m *machine) chooseRole(p *layout) error {
 	o, known := m.options, m.record.Member
 	switch {
 	case o.API == "" && known == nil:
-		if m.record.Stream.ID != "" && !m.folder.Has(state.Store) && !m.usesPostgres() {
+		if m.record.Stream.ID != "" && !m.folder.Has(state.Store) && !p.usesPostgres() {
 			return fmt.Errorf("%s is missing: restore it from a backup, or move the whole folder away to start afresh", m.folder.Path(state.Store))
 		}
 		return nil
@@ -59,17 +59,27 @@ func (m *machine) chooseRole() error {
 				return err
 			}
 		}
-		m.member = &state.Member{API: o.API}
+		p.member = &state.Member{API: o.API}
 	case o.API != "" && o.API != known.API:
 		return fmt.Errorf("this machine is a member of %s: remove it there first, or use another --state", known.API)
-	case known.URL != m.relayURL():
-		return fmt.Errorf("this relay has joined as %s: to change its name or port, remove it and let it join again", known.URL)
+	default:
+		if err := p.checkMembership(); err != nil {
+			return err
+		}
 	}
-	m.record.Member = m.member
+	m.record.Member = p.member
 	if api, err := url.Parse(m.member.API); err != nil {
 		return err
-	} else if m.local() && api.Scheme == "https" {
+	} else if p.local() && api.Scheme == "https" {
 		return errors.New("--name is missing: want the host name at which viewers reach this machine, such as edge1.example.com")
+	}
+	return nil
+}
+
+// checkMembership refuses settings that give a joined relay another address than the fleet knows.
+func (p *layout) checkMembership() error {
+	if p.member != nil && p.member.URL != p.relayURL() {
+		return fmt.Errorf("this relay has joined as %s: to change its name or port, remove it and let it join again", p.member.URL)
 	}
 	return nil
 }
@@ -112,11 +122,11 @@ func (m *machine) serveFleet(ctx context.Context) error {
 	tasks.Go(func() error { return m.renewToken(ctx, key) })
 	tasks.Go(func() error {
 		awaitAcceptance(ctx, api)
-		err := m.startRelay(ctx)
-		if err == nil {
-			m.ready(m.baseSummary())
+		if err := m.startRelay(ctx); err != nil {
+			return err
 		}
-		return err
+		m.ready(m.current().baseSummary())
+		return m.makeChanges(ctx)
 	})
 	return tasks.Wait()
 }
@@ -177,7 +187,7 @@ func (m *machine) askToJoin(ctx context.Context) (got apitypes.Membership, err e
 	}
 	ctx, cancel := context.WithTimeout(ctx, callTimeout)
 	defer cancel()
-	return api.Join(ctx, apitypes.JoinRequest{Ticket: m.options.Ticket, URL: m.relayURL(), Key: api.Key, PublicKey: public})
+	return api.Join(ctx, apitypes.JoinRequest{Ticket: m.options.Ticket, URL: m.current().relayURL(), Key: api.Key, PublicKey: public})
 }
 
 // statusOf returns the status with which the API has refused a call; 0 = it has not.
@@ -200,7 +210,7 @@ func (m *machine) forgetKeys() (err error) {
 func (m *machine) keepCheckingIn(ctx context.Context, api *controlapi.Client) error {
 	for last := 0; ; {
 		call, cancel := context.WithTimeout(ctx, callTimeout)
-		_, err := api.CheckIn(call, apitypes.CheckIn{Certificate: m.clientCertificate()})
+		_, err := api.CheckIn(call, apitypes.CheckIn{Certificate: m.current().clientCertificate()})
 		cancel()
 		status := statusOf(err)
 		if status == http.StatusGone {

@@ -2,7 +2,9 @@ package up
 
 import (
 	"fmt"
+	"math"
 	"os"
+	"runtime/debug"
 	"slices"
 	"strconv"
 	"strings"
@@ -152,20 +154,24 @@ func (b budget) String() string {
 	return text
 }
 
-// divideMemory gives each part its share, and limits this process to that of the front.
-func (m *machine) divideMemory() (err error) {
+// divideMemory gives each part its share.
+func (p *layout) divideMemory() (err error) {
 	running := []string{frontPart}
-	for part := range m.layers() {
+	for part := range p.layers() {
 		running = append(running, part)
 	}
 	host, _ := proc.ReadMemory() // only Linux tells it; the budget then says that it is unknown
-	m.budget, err = m.Memory.divide(host, running)
-	if err != nil {
+	p.budget, err = p.Memory.divide(host, running)
+	return err
+}
+
+// limitFront limits this process to the share of the front, which may be larger than the one before.
+func (b budget) limitFront() error {
+	if err := os.Setenv(proc.ShareVariable, strconv.FormatInt(b.of(frontPart), 10)); err != nil {
 		return err
 	}
-	m.say("%v", m.budget)
-	if err := os.Setenv(proc.ShareVariable, strconv.FormatInt(m.budget.of(frontPart), 10)); err != nil {
-		return err
+	if os.Getenv("GOMEMLIMIT") == "" {
+		debug.SetMemoryLimit(math.MaxInt64)
 	}
 	proc.LimitHeap()
 	return nil

@@ -74,16 +74,16 @@ func (s Settings) awaitPorts(ctx context.Context, member bool) error {
 	ctx, cancel := context.WithTimeout(ctx, releaseTimeout)
 	defer cancel()
 	for {
-		if err := s.checkPorts(member); err == nil || timing.Sleep(ctx, 50*time.Millisecond) != nil {
+		if err := checkPorts(s.publicPorts(member)); err == nil || timing.Sleep(ctx, 50*time.Millisecond) != nil {
 			return err
 		}
 	}
 }
 
 // checkPorts reports every public port that cannot be opened, before a part fails on it.
-func (s Settings) checkPorts(member bool) error {
+func checkPorts(all []publicPort) error {
 	var errs []error
-	for _, p := range s.publicPorts(member) {
+	for _, p := range all {
 		if socket, err := open(p.network, p.address); err != nil {
 			errs = append(errs, p.explain(err))
 		} else {

@@ -6,9 +6,10 @@ import (
 	"fmt"
 	"io"
 	"log/slog"
+	"net/http"
 	"os"
-	"os/exec"
-	"path/filepath"
+	"slices"
+	"strings"
 	"sync"
 	"sync/atomic"
 	"time"
@@ -17,7 +18,6 @@ import (
 	"github.com/moqmesh/moqmesh/internal/logging"
 	"github.com/moqmesh/moqmesh/internal/notify"
 	"github.com/moqmesh/moqmesh/internal/service/httpserve"
-	"github.com/moqmesh/moqmesh/internal/service/servertls"
 	"github.com/moqmesh/moqmesh/internal/up/parts"
 	"github.com/moqmesh/moqmesh/internal/up/plan"
 	"github.com/moqmesh/moqmesh/internal/up/state"
@@ -29,26 +29,48 @@ const (
 	lastRestart  = 10 * time.Second
 )
 
-// machine is one run of the command.
+// machine is one run of the command, seen with one layout. The front has a machine of its own, whose layout is the one with which
+// it was started. All other code gets only folder and member from there, and the rest from [supervisor.current].
 type machine struct {
 	*layout
-	options   Options
-	record    state.Record
-	budget    budget
-	log       *slog.Logger
-	started   atomic.Bool
-	runner    parts.Runner
-	certs     servertls.Certificates
-	certified chan struct{} // closed once the public port is served with a certificate
+	*supervisor
+	certified chan struct{} // closed once this front serves the public port with a certificate
+}
+
+// supervisor is what outlasts a reload. One goroutine starts the parts, and then makes all changes to them; record, runner and
+// front belong to it. Other goroutines get changes made with [machine.change].
+type supervisor struct {
+	options Options
+	log     *slog.Logger
 	// frontSecret lets the front open trunks to the parts.
 	frontSecret string
+	fail        context.CancelCauseFunc // ends the run
+
+	latest   atomic.Pointer[layout]
+	routes   atomic.Pointer[http.Handler] // the router of the latest layout
+	running  atomic.Bool                  // whether the parts have been started, so that changes can be made
+	started  atomic.Bool                  // whether the summary has been printed
+	servable latch                        // opens once the public port is served with a certificate
+	changes  chan func(context.Context)
+
+	record state.Record
+	runner parts.Runner
+	front  runningFront
 }
+
+func newMachine(o Options) *machine {
+	o.Notices = launch.OneByOne(o.Notices)
+	s := &supervisor{options: o, frontSecret: rand.Text(), servable: newLatch(), changes: make(chan func(context.Context))}
+	s.log, _ = logging.New(o.Notices, logging.Config{Level: "warn"})
+	return &machine{supervisor: s}
+}
+
+// current returns the layout that is in force. Any goroutine may call it.
+func (s *supervisor) current() *layout { return s.latest.Load() }
 
 // Run runs the server or member of a folder until ctx ends.
 func Run(ctx context.Context, o Options) error {
-	o.Notices = launch.OneByOne(o.Notices)
-	m := &machine{options: o, certified: make(chan struct{}), frontSecret: rand.Text()}
-	m.log, _ = logging.New(o.Notices, logging.Config{Level: "warn"})
+	m := newMachine(o)
 	lock, err := o.Folder.Lock(ctx, func() { m.say("Waiting for the processes of the last run to stop.") })
 	if err == nil {
 		defer lock.Release()
@@ -67,77 +89,47 @@ func (m *machine) say(format string, args ...any) {
 }
 
 // prepare finds every mistake that it can before it saves the flags or starts anything.
-func (m *machine) prepare(ctx context.Context) (err error) {
-	m.record, m.layout, err = load(m.options)
+func (m *machine) prepare(ctx context.Context) error {
+	record, p, err := load(m.options)
 	if err != nil {
 		return err
 	}
-	for _, flag := range m.overriding {
+	m.record, m.layout = record, p
+	for _, flag := range p.overriding {
 		m.say("The remembered flag --%s overrides the settings file. To remove it, start once with --%[1]s=", flag)
 	}
-	if err := m.chooseRole(); err != nil {
+	if err := m.chooseRole(p); err != nil {
 		return err
 	}
-	for _, warning := range m.findFFmpeg(ctx) {
-		m.say("Warning: %s", warning)
-	}
-	if m.noTranscoder != "" && ctx.Err() == nil {
-		m.say("Running without a transcoder, so viewers get only the renditions that encoders send. %s", m.noTranscoder)
-	}
-	for part := range m.layers() {
-		if _, err := exec.LookPath(filepath.Join(m.options.Bin, "moqmesh-"+part)); err != nil && part != plan.FleetPart {
-			return fmt.Errorf("moqmesh-%s is missing from %s: install all programs there, or name their folder with --bin", part, m.options.Bin)
-		}
-	}
-	if err := m.divideMemory(); err != nil {
+	if err := m.complete(ctx, p, nil); err != nil {
 		return err
 	}
-	if err := m.awaitPorts(ctx, m.member != nil); err != nil {
-		return err
-	}
-	if m.inner, err = m.freePorts(); err != nil {
-		return err
-	}
-	if m.certs, err = m.tls().Open(ctx, m.log); err != nil {
-		return err
-	}
-	if m.local() {
-		m.pin = m.certs.Store.SHA256()
-	}
-	if err := m.shareCertificate(); err != nil {
-		return err
-	}
-	if _, err := m.folder.Ensure(state.AdminKey, parts.NewKey("")); err != nil {
+	if err := m.enact(p); err != nil {
 		return err
 	}
 	return m.folder.Save(m.record)
 }
 
 func (m *machine) run(ctx context.Context, lock state.Lock) error {
-	ctx, fail := context.WithCancelCause(ctx)
-	defer fail(nil)
-	var front sync.WaitGroup
-	defer front.Wait()
-	serving, stop := context.WithCancel(context.WithoutCancel(ctx)) // viewers use the front while the parts drain
-	defer stop()
-	router := m.router(m.frontSecret)
-	if m.certs.Store.SHA256() != "" { // otherwise the front checks more than this
-		front.Go(func() {
-			if _, err := lookUp(serving, m.Name); err != nil && serving.Err() == nil {
-				m.say("%v.", err)
-			}
-		})
+	ctx, m.fail = context.WithCancelCause(ctx)
+	defer m.fail(nil)
+	defer m.front.close() // viewers use the front while the parts drain
+	if err := m.startFront(ctx); err != nil {
+		return err
 	}
-	front.Go(func() { fail(m.serveFront(serving, router)) })
-
 	m.runner = parts.Runner{
-		Bin: m.options.Bin, Dir: m.folder.Path("run"), Logs: m.folder.Path("logs"), Failed: fail,
+		Bin: m.options.Bin, Dir: m.folder.Path("run"), Logs: m.folder.Path("logs"), Failed: m.fail,
 		Policy: launch.Service{Notices: m.options.Notices, Again: firstRestart, MaxAgain: lastRestart, Files: []*os.File{lock.Parts}},
 		Echo: func(p parts.Part) io.Writer {
 			return &echo{to: m.options.Notices, part: p.File, all: m.options.Verbose, started: &m.started}
 		},
 	}
 	defer m.runner.Stop()
+	var background sync.WaitGroup
+	defer background.Wait()
+	defer m.fail(nil)
+	background.Go(func() { m.serveRequests(ctx) })
+	background.Go(func() { m.reloadOnHangups(ctx) })
 	notify.Tell(notify.Ready) // a certificate may take longer than systemd waits
 	defer notify.Tell(notify.Stopping)
 	if m.member != nil {
@@ -146,14 +138,32 @@ func (m *machine) run(ctx context.Context, lock state.Lock) error {
 	return m.runServer(ctx)
 }
 
-// part describes a program that is ready when its internal listener answers at a path.
-func (m *machine) part(name, path string) parts.Part {
-	p := parts.Part{Name: "moqmesh-" + name, File: name, Program: "moqmesh-" + name, Ready: func(context.Context) bool { return true }}
-	p.Env = []string{m.budget.variable(name), httpserve.BehindFront + "=" + m.frontSecret}
-	if addr, _ := m.layers()[name].Merged().Get("internal.listen").(string); addr != "" {
-		p.Ready = launch.Serves("http://" + addr + path)
+// part describes a program of the current layout.
+func (m *machine) part(name string) parts.Part {
+	p := m.current()
+	layers := p.layers()[name]
+	settings := layers.Merged()
+	_, content, _ := layers.File(name) // valid settings always encode
+	part := parts.Part{
+		Name: "moqmesh-" + name, File: name, Program: "moqmesh-" + name, Config: strings.TrimSpace(string(content)),
+		Env:   []string{p.budget.variable(name), httpserve.BehindFront + "=" + m.frontSecret},
+		Ready: func(context.Context) bool { return true },
+		Drain: drainTimeout(name, content),
 	}
-	return p
+	if addr, _ := settings.Get("internal.listen").(string); addr != "" {
+		part.Alive = launch.Serves("http://" + addr + "/health")
+		part.Ready = part.Alive
+		if slices.Contains([]string{plan.ArchivePart, plan.HLSPart, plan.IngestPart}, name) {
+			part.Ready = launch.Serves("http://" + addr + "/ready")
+		}
+	}
+	switch name {
+	case plan.ControlPart:
+		part.Command = "serve"
+	case plan.MeterPart:
+		part.Ready = launch.FileExists(m.folder.Path(state.ScopeFile(plan.RelayPart)))
+	}
+	return part
 }
 
 // require starts a part that the following ones need, and waits for as long as it takes.
@@ -173,17 +183,15 @@ func (m *machine) require(ctx context.Context, p parts.Part) error {
 
 // startRelay starts the agent, and then the relay, which needs the accounts that the agent fetches.
 func (m *machine) startRelay(ctx context.Context) error {
-	agent := m.part(plan.MeterPart, "")
-	agent.Ready = launch.FileExists(m.folder.Path(state.ScopeFile(plan.RelayPart)))
-	if err := m.require(ctx, agent); err != nil {
+	if err := m.require(ctx, m.part(plan.MeterPart)); err != nil {
 		return err
 	}
-	return m.require(ctx, m.part(plan.RelayPart, "/health"))
+	return m.require(ctx, m.part(plan.RelayPart))
 }
 
 func (m *machine) awaitCertificate(ctx context.Context) error {
 	select {
-	case <-m.certified:
+	case <-m.servable.done:
 		return nil
 	case <-ctx.Done():
 		return context.Cause(ctx)
@@ -196,5 +204,16 @@ func (m *machine) ready(s Summary) {
 }
 
 func (m *machine) writeFiles() error {
-	return plan.WriteFiles(state.Folder(m.folder.Path("run")), m.layers())
+	return plan.WriteFiles(state.Folder(m.folder.Path("run")), m.current().layers())
+}
+
+// latch is an event that happens once.
+type latch struct {
+	done <-chan struct{}
+	open func() // may be called again
+}
+
+func newLatch() latch {
+	done := make(chan struct{})
+	return latch{done, sync.OnceFunc(func() { close(done) })}
 }

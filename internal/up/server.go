@@ -5,6 +5,7 @@ import (
 	"encoding/json"
 	"errors"
 	"slices"
+	"sync"
 	"time"
 
 	"github.com/moqmesh/moqmesh/internal/controlapi"
@@ -25,41 +26,57 @@ const settleTimeout = 15 * time.Second
 
 // runServer runs the first server of a fleet until ctx ends.
 func (m *machine) runServer(ctx context.Context) error {
-	if err := errors.Join(plan.WriteServerKeys(m.folder), m.readMeterKey(), m.writeFiles(), m.folder.Write(state.APIAddress, m.apiURL())); err != nil {
+	if err := errors.Join(m.writeFiles(), m.folder.Write(state.APIAddress, m.current().apiURL())); err != nil {
 		return err
 	}
 	api, err := m.folder.API()
 	if err != nil {
 		return err
 	}
-	control := m.part(plan.ControlPart, "/health")
-	control.Command = "serve"
-	if err := m.require(ctx, control); err != nil {
+	services, err := m.startServer(ctx, api)
+	if err != nil {
 		return err
+	}
+	record := m.record
+	var announcing sync.WaitGroup
+	defer announcing.Wait()
+	announcing.Go(func() { m.announce(ctx, api, record, services) })
+	return m.makeChanges(ctx)
+}
+
+// startServer starts all parts. It returns the stages that it has not waited for.
+func (m *machine) startServer(ctx context.Context, api *controlapi.Client) ([]parts.Stage, error) {
+	if err := m.require(ctx, m.part(plan.ControlPart)); err != nil {
+		return nil, err
 	}
 	// Before the other parts, so that their first scope file has the account.
 	if err := m.retry(ctx, "create the first stream", func() error { return m.provision(ctx, api) }); err != nil {
-		return err
+		return nil, err
 	}
 	if err := m.startRelay(ctx); err != nil {
-		return err
+		return nil, err
 	}
-	services := []parts.Part{m.part(plan.ArchivePart, "/ready"), m.part(plan.HLSPart, "/ready")}
-	if m.noTranscoder == "" {
-		services = append(services, m.part(plan.TranscodePart, "/health"))
+	services := []parts.Part{m.part(plan.ArchivePart), m.part(plan.HLSPart)}
+	if m.current().noTranscoder == "" {
+		services = append(services, m.part(plan.TranscodePart))
 	}
 	// The ingest has a stage of its own to stop first: recordings and playlists then get their ends.
 	readers, err := m.runner.Start(services...)
 	if err != nil {
-		return err
+		return nil, err
 	}
-	ingest, err := m.runner.Start(m.part(plan.IngestPart, "/ready"))
-	if err != nil {
-		return err
+	ingest, err := m.runner.Start(m.part(plan.IngestPart))
+	return []parts.Stage{readers, ingest}, err
+}
+
+// announce prints the summary once the services and the certificate are there, unless ctx ends first.
+func (m *machine) announce(ctx context.Context, api *controlapi.Client, record state.Record, services []parts.Stage) {
+	var late error
+	for _, stage := range services {
+		late = errors.Join(late, stage.Await(ctx))
 	}
-	late := errors.Join(readers.Await(ctx), ingest.Await(ctx))
-	if err := m.awaitCertificate(ctx); err != nil {
-		return err
+	if m.awaitCertificate(ctx) != nil {
+		return
 	}
 	if late == nil {
 		late = awaitReports(ctx, api)
@@ -67,15 +84,15 @@ func (m *machine) runServer(ctx context.Context) error {
 	if late != nil && ctx.Err() == nil {
 		m.say("Continuing, although not everything works. %v", late)
 	}
-	summary := m.baseSummary()
-	if m.options.Secrets {
-		if err := m.retry(ctx, "read the addresses", func() (err error) { summary, err = m.summarize(ctx, m.record); return err }); err != nil {
-			return err
-		}
+	summary := m.current().baseSummary()
+	summarize := func() (err error) {
+		summary, err = m.current().summarize(ctx, record)
+		return err
+	}
+	if m.options.Secrets && m.retry(ctx, "read the addresses", summarize) != nil {
+		return
 	}
 	m.ready(summary)
-	<-ctx.Done()
-	return context.Cause(ctx)
 }
 
 // retry repeats a step until it succeeds, since the API may be restarting.

@@ -134,8 +134,8 @@ func TestPortInUse(t *testing.T) {
 	check(t, err)
 	defer func() { _ = taken.Close() }()
 	s := Settings{Bind: loopback, SRTPort: taken.LocalAddr().(*net.UDPAddr).Port}
-	wantError(t, s.checkPorts(false), fmt.Sprintf("UDP port %d (SRT) is in use", s.SRTPort))
-	wantError(t, s.checkPorts(false), "--srt-port")
+	wantError(t, checkPorts(s.publicPorts(false)), fmt.Sprintf("UDP port %d (SRT) is in use", s.SRTPort))
+	wantError(t, checkPorts(s.publicPorts(false)), "--srt-port")
 }
 
 func TestRouter(t *testing.T) {

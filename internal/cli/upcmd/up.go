@@ -27,6 +27,9 @@ connect. If ffmpeg is installed, it also runs a transcoder.
 Keys, accounts and recordings are kept in the state folder. So are NAME and the settings
 among the flags, so "moqmesh up" alone continues as before, also on a machine that has
 joined a fleet. An empty value, as in --tls-cert=, removes a remembered flag.
+
+--reload applies changed settings to the running service, and restarts only the programs
+concerned. If they are wrong, it goes on unchanged.
 `
 
 // pathFlags name files, and are remembered as absolute paths.
@@ -92,7 +95,10 @@ func (c *command) parse(args []string) (string, error) {
 }
 
 func (c *command) run(ctx context.Context) error {
-	signal.Ignore(syscall.SIGPIPE) // the service outlasts a reader of its output
+	signal.Ignore(syscall.SIGPIPE)  // the service outlasts a reader of its output
+	if !cli.IsTerminal(c.std.Err) { // in a terminal, SIGHUP means that it was closed, and ends the service
+		c.options.Hangups = cli.TakeHangups()
+	}
 	c.options.Ready, c.options.Secrets = c.print, c.json || cli.IsTerminal(c.std.Out)
 	return up.Run(ctx, c.options)
 }
@@ -108,6 +114,7 @@ func (c *command) report(err error) int {
 func upMain(ctx context.Context, args []string, std cli.Streams) int {
 	c := newCommand(cli.NewFlags("moqmesh up", "[NAME]", upAbout), std)
 	show := c.flags.Bool("show", false, "print the addresses and keys of the running service, and exit")
+	reload := c.flags.Bool("reload", false, "make the running service apply up.toml and the given flags, and exit")
 	export := c.flags.String("write", "", "write configuration files for running the programs on their own into this `FOLDER`, and exit")
 	name, err := c.parse(args)
 	if name != "" {
@@ -122,6 +129,8 @@ func upMain(ctx context.Context, args []string, std cli.Streams) int {
 		if s, err = up.Show(ctx, c.options); err == nil {
 			c.print(s)
 		}
+	case *reload:
+		err = c.printChanges(up.Reload(ctx, c.options))
 	case *export != "":
 		if err = up.Export(ctx, c.options, *export); err == nil {
 			err = c.printExported(*export)

@@ -5,6 +5,7 @@ import (
 	"fmt"
 	"log/slog"
 	"net"
+	"os"
 
 	"golang.org/x/net/netutil"
 	"golang.org/x/sync/errgroup"
@@ -22,6 +23,8 @@ type Port struct {
 	Clients     *Clients        // if not nil, it limits the connections instead
 	Gather      bool            // lets a [Front] write several TLS records with one system call
 	Server      Server
+	// Open, unless nil, is a socket that listens at Addr already. The group serves a copy, so the port outlasts the group.
+	Open *os.File
 
 	socket   *net.TCPListener
 	listener net.Listener // accepts from socket, within the limit on connections
@@ -36,13 +39,11 @@ type Group struct {
 // Listen opens all ports that have an address, or none. The caller must call Run or Close.
 func Listen(ctx context.Context, log *slog.Logger, ports ...Port) (Group, error) {
 	g := Group{log: log}
-	lc := net.ListenConfig{Control: limitUnsent}
-	lc.SetMultipathTCP(false) // Go's default for listeners, whose connections may not take that option
 	for _, p := range ports {
 		if p.Addr == "" {
 			continue
 		}
-		l, err := lc.Listen(ctx, "tcp", string(p.Addr))
+		l, err := p.listen(ctx)
 		if err != nil {
 			g.Close()
 			return Group{}, fmt.Errorf("%s: %w", p.Key, err)
@@ -64,6 +65,15 @@ func Listen(ctx context.Context, log *slog.Logger, ports ...Port) (Group, error)
 		log.Info("listening", "kind", p.Kind, "addr", p.listener.Addr().String())
 	}
 	return g, nil
+}
+
+func (p Port) listen(ctx context.Context) (net.Listener, error) {
+	if p.Open != nil {
+		return net.FileListener(p.Open)
+	}
+	lc := net.ListenConfig{Control: limitUnsent}
+	lc.SetMultipathTCP(false) // Go's default for listeners, whose connections may not take that option
+	return lc.Listen(ctx, "tcp", string(p.Addr))
 }
 
 // Addrs returns the addresses of the ports by their kinds.

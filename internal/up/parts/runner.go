@@ -6,8 +6,8 @@ import (
 	"context"
 	"io"
 	"path/filepath"
-	"slices"
-	"sync"
+	"sync/atomic"
+	"time"
 
 	"github.com/moqmesh/moqmesh/internal/launch"
 	"github.com/moqmesh/moqmesh/internal/service"
@@ -21,8 +21,11 @@ type Part struct {
 	Command string   // the argument before the configuration file; "" = none
 	Args    []string // take the place of Command and the configuration file; nil = they do not
 	Ready   launch.Probe
+	Alive   launch.Probe // succeeds while the process answers, even if it cannot do its work; nil = it cannot be asked
 	Env     []string
 	Kill    <-chan struct{} // see [launch.Service]
+	Drain   time.Duration   // see [launch.Service]
+	Config  string          // the content of the configuration file with which it runs, if the caller needs to know later
 }
 
 // Runner runs parts in stages. Its methods belong to one goroutine.
@@ -37,40 +40,65 @@ type Runner struct {
 	// Failed is called, on another goroutine, when a part will not be restarted.
 	Failed func(error)
 
-	stops []func()
+	stages int              // how many have been started
+	units  map[string]*unit // by Part.File
+}
+
+// unit is a part that is kept running.
+type unit struct {
+	Part
+	stage   int // later stages stop first
+	service launch.Service
+	process atomic.Pointer[launch.Process] // the latest; nil = none has started
+	cancel  context.CancelCauseFunc
+	// firstRun ends when the first process has exited or could not be started. Its cause says why.
+	firstRun context.Context
+	done     chan struct{} // closed when the part has stopped for good
 }
 
 // Stage is parts that were started together.
-type Stage struct {
-	parts    []Part
-	services []launch.Service
-}
+type Stage struct{ units []*unit }
 
 // Start starts a stage, which runs until Stop.
 func (r *Runner) Start(all ...Part) (Stage, error) {
-	ctx, cancel := context.WithCancel(context.Background())
-	var running sync.WaitGroup
-	r.stops = append(r.stops, func() { cancel(); running.Wait() })
-	stage := Stage{parts: all}
+	r.stages++
+	var stage Stage
 	for _, p := range all {
-		s, err := r.service(p)
+		u, err := r.start(p, r.stages)
 		if err != nil {
 			return stage, err
 		}
-		stage.services = append(stage.services, s)
-		running.Go(func() {
-			if err := s.Run(ctx); err != nil {
-				r.Failed(err)
-			}
-			_ = s.Log.Close() // like its writes, this cannot fail a part
-		})
+		stage.units = append(stage.units, u)
 	}
 	return stage, nil
 }
 
+func (r *Runner) start(p Part, stage int) (*unit, error) {
+	s, err := r.service(p)
+	if err != nil {
+		return nil, err
+	}
+	ctx, cancel := context.WithCancelCause(context.Background())
+	u := &unit{Part: p, stage: stage, service: s, cancel: cancel, done: make(chan struct{})}
+	u.service.Started = u.process.Store
+	u.firstRun, u.service.Ended = context.WithCancelCause(ctx)
+	if r.units == nil {
+		r.units = make(map[string]*unit)
+	}
+	r.units[p.File] = u
+	go func(s launch.Service) {
+		defer close(u.done)
+		if err := s.Run(ctx); err != nil {
+			r.Failed(err)
+		}
+		_ = s.Log.Close() // like its writes, this cannot fail a part
+	}(u.service)
+	return u, nil
+}
+
 func (r *Runner) service(p Part) (s launch.Service, err error) {
 	s = r.Policy
-	s.Name, s.Program, s.Kill = p.Name, p.Program, p.Kill
+	s.Name, s.Program, s.Kill, s.Drain = p.Name, p.Program, p.Kill, p.Drain
 	s.Env = append([]string{service.Supervised + "=1", "NOTIFY_SOCKET="}, p.Env...) // only this process reports to systemd
 	if !filepath.IsAbs(p.Program) {
 		s.Program = filepath.Join(r.Bin, p.Program)
@@ -88,8 +116,8 @@ func (r *Runner) service(p Part) (s launch.Service, err error) {
 
 // Await waits until all parts are ready. The error names the first that was not ready in time.
 func (s Stage) Await(ctx context.Context) error {
-	for i, p := range s.parts {
-		if err := s.services[i].Await(ctx, p.Ready); err != nil {
+	for _, u := range s.units {
+		if err := u.service.Await(ctx, u.Ready); err != nil {
 			return err
 		}
 	}
@@ -98,8 +126,30 @@ func (s Stage) Await(ctx context.Context) error {
 
 // Stop stops the stages in reverse order, so that each can finish its work with those that it depends on.
 func (r *Runner) Stop() {
-	for _, stop := range slices.Backward(r.stops) {
-		stop()
+	for ; r.stages > 0; r.stages-- {
+		var files []string
+		for file, u := range r.units {
+			if u.stage == r.stages {
+				files = append(files, file)
+			}
+		}
+		r.Remove(files...)
 	}
-	r.stops = nil
+}
+
+// Remove stops some parts for good, all at once. It ignores those that do not run.
+func (r *Runner) Remove(files ...string) { r.stop(nil, files) }
+
+func (r *Runner) stop(cause error, files []string) {
+	var stopping []*unit
+	for _, file := range files {
+		if u := r.units[file]; u != nil {
+			u.cancel(cause)
+			stopping = append(stopping, u)
+			delete(r.units, file)
+		}
+	}
+	for _, u := range stopping {
+		<-u.done
+	}
 }

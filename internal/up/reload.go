@@ -1,0 +1,214 @@
+package up
+
+import (
+	"context"
+	"errors"
+	"fmt"
+	"maps"
+	"os"
+	"slices"
+	"strings"
+
+	"github.com/moqmesh/moqmesh/internal/up/parts"
+	"github.com/moqmesh/moqmesh/internal/up/plan"
+)
+
+// restartOrder lists the parts that are restarted together. The API comes first, since it has to be at least as new as the
+// others, and since viewers and encoders do not notice its restart.
+var restartOrder = [][]string{
+	{plan.ControlPart}, {plan.MeterPart},
+	{plan.RelayPart, plan.ArchivePart, plan.HLSPart, plan.TranscodePart, plan.IngestPart},
+}
+
+var errStarting = errors.New("the service is still starting: try again when it is ready, or restart it")
+
+// Changes is what a reload or an upgrade has done, by the names of the parts.
+type Changes struct {
+	Restarted []string `json:"restarted"`
+	Updated   []string `json:"updated"` // they have taken up their new settings while running
+	Started   []string `json:"started"`
+	Stopped   []string `json:"stopped"`
+	Warnings  []string `json:"warnings"`
+}
+
+func (c Changes) String() string {
+	var sentences []string
+	add := func(what string, names []string) {
+		if len(names) > 0 {
+			sentences = append(sentences, what+": "+strings.Join(names, ", ")+".")
+		}
+	}
+	add("Restarted", c.Restarted)
+	add("Updated without a restart", c.Updated)
+	add("Started", c.Started)
+	add("Stopped", c.Stopped)
+	if sentences == nil {
+		sentences = []string{"Nothing has changed."}
+	}
+	text := strings.Join(sentences, " ")
+	for _, warning := range c.Warnings {
+		text += "\nWarning: " + warning
+	}
+	return text
+}
+
+// makeChanges runs what other goroutines pass to change, one at a time, until ctx ends.
+func (m *machine) makeChanges(ctx context.Context) error {
+	m.running.Store(true)
+	for {
+		select {
+		case change := <-m.changes:
+			change(ctx)
+		case <-ctx.Done():
+			return context.Cause(ctx)
+		}
+	}
+}
+
+// change runs a function on the goroutine that owns the parts, once they have been started, and waits for it. A function that
+// has begun is not interrupted when ctx ends; its own context is that of the machine.
+func (m *machine) change(ctx context.Context, do func(context.Context) (Changes, error)) (changes Changes, err error) {
+	done := make(chan struct{})
+	run := func(ctx context.Context) {
+		defer close(done)
+		changes, err = do(ctx)
+	}
+	select {
+	case m.changes <- run:
+		<-done
+		return changes, err
+	case <-ctx.Done():
+		return Changes{}, context.Cause(ctx)
+	}
+}
+
+// reload has the settings read again and applied, with further flags to remember. Any goroutine but the owner of the parts may call it.
+func (m *machine) reload(ctx context.Context, flags map[string]string) (Changes, error) {
+	return m.change(ctx, func(ctx context.Context) (Changes, error) {
+		changes, err := m.reconfigure(ctx, flags)
+		if err != nil {
+			m.say("Not reloaded: %v", err)
+		} else {
+			m.say("Reloaded. %v", changes)
+		}
+		return changes, err
+	})
+}
+
+func (m *machine) reloadOnHangups(ctx context.Context) {
+	for {
+		select {
+		case <-m.options.Hangups:
+			_, _ = m.reload(ctx, nil) // the log has the outcome
+		case <-ctx.Done():
+			return
+		}
+	}
+}
+
+// reconfigure computes the layout from the folder again, and disturbs only the parts whose files or environment have changed.
+// If one of them does not start, it returns to the running layout.
+func (m *machine) reconfigure(ctx context.Context, flags map[string]string) (Changes, error) {
+	running := m.current()
+	record, next, err := load(Options{Folder: m.folder, Flags: flags})
+	if err == nil {
+		next.member, record.Member = m.member, m.member
+		err = next.checkMembership()
+	}
+	if err == nil {
+		err = m.complete(ctx, next, running)
+	}
+	if err != nil {
+		return Changes{}, fmt.Errorf("%w\nThe service goes on unchanged", err)
+	}
+	changes, err := m.switchTo(ctx, next)
+	if err == nil {
+		err = m.folder.Save(record)
+	}
+	if err != nil {
+		return Changes{}, m.rollBack(ctx, running, err)
+	}
+	m.record = record
+	for _, flag := range next.overriding {
+		changes.Warnings = append(changes.Warnings, fmt.Sprintf("the remembered flag --%s overrides the settings file. To remove it, reload once with --%[1]s=", flag))
+	}
+	return changes, nil
+}
+
+func (m *machine) rollBack(ctx context.Context, to *layout, cause error) error {
+	if ctx.Err() != nil {
+		return context.Cause(ctx)
+	}
+	if _, err := m.switchTo(ctx, to); err != nil {
+		return fmt.Errorf("%w\nThe earlier settings are in force again, but do not work either: %w", cause, err)
+	}
+	return fmt.Errorf("%w\nThe earlier settings are in force again. Correct the new ones before the next start", cause)
+}
+
+// switchTo brings the front and the parts from whatever they run with to a layout. It stops at the first that does not start.
+func (m *machine) switchTo(ctx context.Context, p *layout) (changes Changes, err error) {
+	fleetFile := func() string {
+		content, _ := os.ReadFile(m.folder.Path("run/fleet.json")) // a member has none
+		return string(content)
+	}
+	oldFleet := fleetFile()
+	if err := m.enact(p); err != nil {
+		return changes, err
+	}
+	if err := m.writeFiles(); err != nil {
+		return changes, err
+	}
+	if fleetFile() != oldFleet { // the API watches it
+		changes.Updated = append(changes.Updated, plan.FleetPart)
+	}
+	if !m.front.fits(p) {
+		if err := m.startFront(ctx); err != nil {
+			return changes, err
+		}
+		changes.Restarted = append(changes.Restarted, frontPart)
+	}
+	for _, names := range restartOrder {
+		stage, err := m.runner.Replace(m.updateParts(names, &changes)...)
+		if err != nil {
+			return changes, err
+		}
+		if failed := stage.AwaitFirstStart(ctx); len(failed) > 0 {
+			return changes, errors.Join(slices.Collect(maps.Values(failed))...)
+		}
+	}
+	return changes, nil
+}
+
+// updateParts brings those of some parts to the current layout that need no new process, and returns the others.
+func (m *machine) updateParts(names []string, changes *Changes) (toStart []parts.Part) {
+	wanted := m.current().layers()
+	for _, name := range names {
+		old, runs := m.runner.Running(name)
+		if _, stays := wanted[name]; !stays {
+			if runs {
+				m.runner.Remove(name)
+				changes.Stopped = append(changes.Stopped, name)
+			}
+			continue
+		}
+		switch next := m.part(name); {
+		case !runs:
+			toStart = append(toStart, next)
+			changes.Started = append(changes.Started, name)
+		case needsRestart(old, next):
+			toStart = append(toStart, next)
+			changes.Restarted = append(changes.Restarted, name)
+		case old.Config != next.Config:
+			m.runner.Reload(next)
+			changes.Updated = append(changes.Updated, name)
+		}
+	}
+	return toStart
+}
+
+func needsRestart(old, next parts.Part) bool {
+	if !slices.Equal(old.Env, next.Env) {
+		return true
+	}
+	return old.Config != next.Config && programs()[next.File].NeedsRestart([]byte(old.Config), []byte(next.Config))
+}
