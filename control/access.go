@@ -120,7 +120,10 @@ func (s gate) admit(called call) func(huma.Context, func(huma.Context)) {
 		}
 		if errors.Is(err, access.ErrDenied) {
 			s.logRefused(r, who)
-			if called.name == serviceReportCall {
+			switch called.name {
+			case servicePollCall:
+				s.services.Refuse(time.Now(), r.URL.Query().Get("service"))
+			case serviceReportCall:
 				s.services.Refuse(time.Now(), r.PathValue("id"))
 			}
 			// Every key is checked first, so wrong ones lock nobody out. Viewers act on their 401, and have a limit anyway.

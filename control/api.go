@@ -14,6 +14,7 @@ import (
 
 	"github.com/moqmesh/moqmesh/control/heartbeat"
 	"github.com/moqmesh/moqmesh/control/internal/store"
+	"github.com/moqmesh/moqmesh/internal/controlapi/apitypes"
 )
 
 // smallBody is the default limit for a request body, in bytes.
@@ -28,6 +29,7 @@ type call struct {
 	role         Role   // of operators; "" = Read for GET, else Administer
 	name         string // operationId, and its label in metrics
 	summary      string
+	replacedBy   string       // the call to use instead; "" = this one is not deprecated
 	tag          string       // "" = by its path and its callers; see tags
 	frequent     bool         // accounts make it many times a second, as they do the calls for tokens
 	status       int          // on success; 0 = 200, or 204 without a body
@@ -119,9 +121,6 @@ func (s *Server) register(api huma.API) {
 	add(s, api, call{method: "DELETE", path: "/v1/recordings/{id}", who: accountCall, role: Operate, name: "remove-recording", summary: "Have archives delete a recording", status: 202}, recordings.removeRecording)
 	add(s, api, call{method: "DELETE", path: "/v1/streams/{id}/recordings", who: accountCall, role: Operate, name: "remove-stream-recordings", tag: "recordings", summary: "Have archives delete what a stream has recorded so far", status: 202}, recordings.removeOfStream)
 	add(s, api, call{method: "DELETE", path: "/v1/accounts/{scope}/recordings", who: accountCall, name: "remove-account-recordings", tag: "recordings", summary: "Have archives delete what an account has recorded so far", status: 202}, recordings.removeOfAccount)
-	add(s, api, call{method: "GET", path: "/v1/archives", who: operatorKey, name: "list-archives", summary: "List the archives that have reported"}, recordings.listArchives)
-	add(s, api, call{method: "DELETE", path: "/v1/archives/{id}", who: operatorKey, name: "forget-archive", summary: "Forget an archive that is gone for good, and the list of its recordings"}, recordings.forgetArchive)
-	add(s, api, call{method: "POST", path: "/v1/archives/{id}/report", who: meterKey, name: "archive-report", summary: "Report the recordings of an archive and get orders for it", body: maxReportBody}, recordings.report)
 
 	add(s, api, call{method: "POST", path: "/v1/webhooks", who: accountCall, name: "add-webhook", summary: "Create a webhook for the events of an account. Its secret is in this response only", status: 201}, hooks.addWebhook)
 	add(s, api, call{method: "GET", path: "/v1/webhooks", who: accountCall, name: "list-webhooks", summary: "List the webhooks of an account, and what became of their events"}, hooks.listWebhooks)
@@ -141,9 +140,10 @@ func (s *Server) register(api huma.API) {
 	add(s, api, call{method: "POST", path: "/v1/fleet/heartbeat", who: meterKey, members: true, name: "heartbeat", summary: "Report the state of a relay and get orders for it",
 		body: heartbeat.MaxBody, sent: reflect.TypeFor[heartbeat.Beat]()}, agents.heartbeat)
 	add(s, api, call{method: "POST", path: "/v1/fleet/scope-file", who: meterKey, name: "scope-file", summary: "Get the scope file, for an agent without a relay"}, agents.scopeFile)
-	add(s, api, call{method: "POST", path: "/v1/fleet/services/{id}/report", who: meterKey, name: serviceReportCall, summary: "Report the state of an ingest, an archive or an HLS server", body: maxServiceBody}, s.services.report)
+	add(s, api, call{method: "POST", path: apitypes.PollPath, who: meterKey, name: servicePollCall, summary: "Report how a service is, and get what has changed of its rules, limits and scope file", body: maxServiceBody}, s.services.poll)
+	add(s, api, call{method: "POST", path: apitypes.UploadPath, who: meterKey, name: "service-upload", summary: "Upload the usage of a service, or the inventory of an archive", body: maxUploadBody}, s.uploads.upload)
+	add(s, api, call{method: "GET", path: "/v1/fleet/services", who: operatorKey, name: "list-services", summary: "List the ingests, archives, HLS servers and transcoders"}, s.services.listServices)
 	add(s, api, call{method: "DELETE", path: "/v1/fleet/services/{id}", who: operatorKey, role: Operate, name: "forget-service", summary: "Forget a service that is gone for good"}, s.services.forgetService)
-	add(s, api, call{method: "GET", path: "/v1/fleet/recordings", who: meterKey, name: "recording-rules", summary: "Get the streams to record and the limits of accounts, for an archive"}, recordings.recordingRules)
 	add(s, api, call{method: "POST", path: "/v1/usage", who: meterKey, members: true, name: "add-usage", summary: "Upload records of ended sessions; duplicates are ignored",
 		body: maxUsageBody, sent: reflect.TypeFor[usageReport]()}, s.usage.addUsage)
 	add(s, api, call{method: "POST", path: "/v1/usage/running", who: meterKey, members: true, name: "add-running-usage", summary: "Upload the totals of open sessions and links; what is known is ignored",
@@ -174,6 +174,12 @@ func (s *Server) register(api huma.API) {
 		lines: reflect.TypeFor[Change]()}, s.audit.changes)
 	add(s, api, call{method: "GET", path: "/v1/status", who: everybody, name: "status", summary: "Show the public status of the fleet"}, relays.status)
 	add(s, api, call{method: "GET", path: "/health", who: probes, name: "health", summary: "Respond while this instance is running"}, s.health)
+
+	add(s, api, call{method: "GET", path: "/v1/archives", who: operatorKey, name: "list-archives", replacedBy: "GET /v1/fleet/services", summary: "List the archives that have reported"}, recordings.listArchives)
+	add(s, api, call{method: "DELETE", path: "/v1/archives/{id}", who: operatorKey, name: "forget-archive", replacedBy: "DELETE /v1/fleet/services/{id}?recordings=true", summary: "Forget an archive that is gone for good, and the list of its recordings"}, s.services.forgetArchive)
+	add(s, api, call{method: "POST", path: "/v1/fleet/services/{id}/report", who: meterKey, name: serviceReportCall, replacedBy: "POST /v1/fleet/poll", summary: "Report the state of an ingest, an archive or an HLS server", body: maxServiceBody}, s.services.report)
+	add(s, api, call{method: "GET", path: "/v1/fleet/recordings", who: meterKey, name: "recording-rules", replacedBy: "POST /v1/fleet/poll", summary: "Get the streams to record and the limits of accounts, for an archive"}, recordings.recordingRules)
+	add(s, api, call{method: "POST", path: "/v1/archives/{id}/report", who: meterKey, name: "archive-report", replacedBy: "POST /v1/fleet/upload", summary: "Report the recordings of an archive and get orders for it", body: maxUploadBody}, s.uploads.archiveReport)
 }
 
 // add registers a handler. Each call may use the store for storeTime.
@@ -190,6 +196,9 @@ func add[I, O any](s *Server, api huma.API, c call, handle func(context.Context,
 		op.Security = []map[string][]string{{string(accountKey): {}}, {string(operatorKey): {}}}
 	default:
 		op.Security = []map[string][]string{{string(c.who): {}}}
+	}
+	if c.replacedBy != "" {
+		op.Deprecated, op.Description = true, "Deprecated: use "+c.replacedBy+"."
 	}
 	if c.members {
 		op.Security = append(op.Security, map[string][]string{string(memberKey): {}})

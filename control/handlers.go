@@ -40,6 +40,7 @@ type handlers struct {
 	costs      costAPI
 	joins      joinAPI
 	usage      *usageAPI
+	uploads    uploadAPI
 	desk       desk
 
 	timedEvents timedEventAPI
@@ -101,6 +102,7 @@ func (s *Server) wire(proxies forwarded.Proxies, guard webhook.Guard) {
 		log: s.log, warn: s.warn, ignored: s.metrics.usageIgnored,
 	}
 	s.usage.writer = ledger.NewWriter(s.store.Ledger(), s.usage.booked)
+	s.uploads = uploadAPI{s.usage, s.store.Inventory()}
 	s.desk = desk{
 		&accountPages{store: s.store, accounts: s.accounts, copies: s.relays.copies}, s.audit, s.players, s.relays, s.tokens, s.streams, s.costs,
 		s.docs, s.tracker, &s.operators, s.explain, new(recentCosts),

@@ -69,6 +69,7 @@ func TestEveryListHasPages(t *testing.T) {
 		"list-prices":       {"/v1/prices?", "regions", "region"},
 		"list-recordings":   {"/v1/recordings?scope=" + scope, "recordings", "archive"},
 		"list-timelines":    {"/v1/timelines?scope=" + scope, "timelines", "id"},
+		"list-services":     {"/v1/fleet/services?", "services", "id"},
 		"list-archives":     {"/v1/archives?", "archives", "id"},
 	}
 	for name, l := range lists {

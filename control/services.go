@@ -3,8 +3,6 @@ package control
 import (
 	"cmp"
 	"context"
-	"errors"
-	"net/http"
 	"sync"
 	"sync/atomic"
 	"time"
@@ -23,12 +21,8 @@ import (
 const (
 	// servicePeriod is the interval at which the reports of services are shared and judged.
 	servicePeriod = time.Second
-	// maxServiceBody holds the longest report of a service.
-	maxServiceBody = 8 << 20
 	// maxUnrecorded is how many unrecorded streams operators are shown, maxUnrecordedText the bytes of their names in an alert.
 	maxUnrecorded, maxUnrecordedText = 100, 1000
-	// serviceReportCall names the call with which services report.
-	serviceReportCall = "service-report"
 )
 
 // serviceAPI has the handlers for ingests, archives, HLS servers and transcoders, and follows their state.
@@ -46,96 +40,6 @@ type serviceAPI struct {
 	syncing sync.Mutex           // held during an exchange with the store; guards what follows
 	synced  time.Time            // end of the last one
 	listed  map[string]time.Time // which list of tokens the tracker has, by service
-}
-
-type serviceReport struct {
-	ID   string `path:"id" pattern:"^[a-z0-9][a-z0-9-]{0,62}$"`
-	Body apitypes.ServiceReport
-}
-
-type serviceOrders struct{ Body apitypes.ServiceOrders }
-
-// report is answered from memory.
-func (s *serviceAPI) report(_ context.Context, in *serviceReport) (*serviceOrders, error) {
-	for _, address := range in.Body.URLs {
-		if _, ok := apitypes.ParseServiceURL(address); !ok {
-			return nil, problem(http.StatusBadRequest, "urls: want URLs without user, query or fragment")
-		}
-	}
-	now := time.Now()
-	if in.Body.Kind == apitypes.FrontService {
-		s.tracker.NoteFront(now, in.Body.Region, in.Body.Shortages)
-		return new(serviceOrders), nil
-	}
-	if err := s.registry.Report(now, in.ID, in.Body); err != nil {
-		s.warn(now, "services", err.Error(), "service refused", "node", in.ID, "reason", err.Error())
-		if errors.Is(err, services.ErrFull) {
-			return nil, problem(http.StatusConflict, err.Error()).as(codeLimit)
-		}
-		return nil, problem(http.StatusConflict, err.Error()).as(codeExists)
-	}
-	orders := apitypes.ServiceOrders{Warning: services.RegionWarning(s.tracker.Fleet(), in.Body.Region)}
-	switch in.Body.Kind {
-	case apitypes.TranscodeService:
-		orders.Transcode = s.transcodeRules(in.Body.RulesRev)
-	case apitypes.IngestService:
-		if known := s.docs.Snapshot(); known != nil {
-			orders.Sending = &apitypes.SendingRules{Accounts: known.Sending}
-		}
-	case apitypes.ArchiveService:
-		orders.Exhausted = s.limits.Exhausted()
-	case apitypes.HLSService:
-		orders.Exhausted = s.limits.Exhausted()
-		orders.Public = s.publicRules(*cmp.Or(in.Body.RulesRev, new(uint64)))
-	}
-	return &serviceOrders{orders}, nil
-}
-
-// publicRules returns those for an HLS server that has a revision of them; nil = it knows better than this instance.
-func (s *serviceAPI) publicRules(has uint64) *apitypes.PublicRules {
-	known := s.docs.Snapshot()
-	if known == nil || has > known.Revisions.Routes && !s.docs.Up() {
-		return nil
-	}
-	rules := &apitypes.PublicRules{Rev: known.Revisions.Routes, Full: s.limits.Full()}
-	if has != rules.Rev {
-		rules.Streams, rules.NoHLS = known.PublicStreams(), known.StreamsWithoutHLS()
-	}
-	return rules
-}
-
-// transcodeRules returns those for a transcoder that has a revision of them, or none; nil = it keeps its own.
-func (s *serviceAPI) transcodeRules(has *uint64) *apitypes.TranscodeRules {
-	known := s.docs.Snapshot()
-	if known == nil || has != nil && (*has == known.Revisions.Routes || *has > known.Revisions.Routes && !s.docs.Up()) {
-		return nil
-	}
-	return &apitypes.TranscodeRules{Rev: known.Revisions.Routes, Streams: known.TranscodedStreams()}
-}
-
-type servicePath struct {
-	ID string `path:"id" maxLength:"63"`
-}
-
-func (s *serviceAPI) forgetService(ctx context.Context, in *servicePath) (*struct{}, error) {
-	err := s.forget(ctx, in.ID)
-	if errors.Is(err, store.ErrNotFound) {
-		err = problem(http.StatusNotFound, "the fleet has no such service")
-	}
-	return nil, err
-}
-
-// forget drops a service, or returns [store.ErrNotFound]. One that still runs returns with its next report.
-func (s *serviceAPI) forget(ctx context.Context, id string) error {
-	unaudited := store.WithRecording(ctx, &store.Recording{Saved: true})
-	if err := s.sync(unaudited); err != nil { // or a report that waits would bring it back
-		return err
-	}
-	if err := s.store.Services().Forget(ctx, id); err != nil {
-		return err
-	}
-	_ = s.sync(unaudited) // otherwise the next round drops it
-	return nil
 }
 
 // run follows the services until ctx ends.

@@ -82,6 +82,10 @@ func (s *usageAPI) addUsage(ctx context.Context, in *rawBody) (*usageTaken, erro
 	if err := checkNode(ctx, cmp.Or(report.FleetNode, report.Node)); err != nil {
 		return nil, err
 	}
+	return s.takeEnded(ctx, report)
+}
+
+func (s *usageAPI) takeEnded(ctx context.Context, report usageReport) (*usageTaken, error) {
 	now, region := time.Now(), s.regionOf(cmp.Or(report.FleetNode, report.Node))
 	sessions := make([]ledger.Session, len(report.Records))
 	for i, r := range report.Records {
@@ -100,6 +104,10 @@ func (s *usageAPI) addRunning(ctx context.Context, in *rawBody) (*usageTaken, er
 	if err := checkNode(ctx, cmp.Or(report.FleetNode, report.Node)); err != nil {
 		return nil, err
 	}
+	return s.takeRunning(ctx, report)
+}
+
+func (s *usageAPI) takeRunning(ctx context.Context, report runningReport) (*usageTaken, error) {
 	now, at, node := time.Now(), s.placesNow(), cutText(cmp.Or(report.FleetNode, report.Node, "unknown"))
 	region := s.regionOf(node)
 	sessions := make([]ledger.Session, len(report.Records))

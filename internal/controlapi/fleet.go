@@ -9,6 +9,7 @@ import (
 	"net/url"
 
 	"github.com/moqmesh/moqmesh/internal/controlapi/apitypes"
+	"github.com/moqmesh/moqmesh/internal/fleet"
 )
 
 // Cordon closes a relay to new viewers, or reopens it.
@@ -61,7 +62,16 @@ func (a *Client) Costs(ctx context.Context, q url.Values) (apitypes.Costs, []byt
 	return call[apitypes.Costs](ctx, a, http.MethodGet, "/v1/costs?"+q.Encode(), nil)
 }
 
-// ForgetService drops a service from the fleet.
-func (a *Client) ForgetService(ctx context.Context, id string) error {
-	return a.do(ctx, http.MethodDelete, "/v1/fleet/services/"+url.PathEscape(id))
+// Services returns all services of the fleet.
+func (a *Client) Services(ctx context.Context) ([]fleet.ListedService, error) {
+	return pages(ctx, a, "/v1/fleet/services", url.Values{}, "services", func(v fleet.ListedService) string { return v.ID })
+}
+
+// ForgetService drops a service from the fleet; with recordings, also the list of those that an archive has.
+func (a *Client) ForgetService(ctx context.Context, id string, recordings bool) error {
+	path := "/v1/fleet/services/" + url.PathEscape(id)
+	if recordings {
+		path += "?recordings=true"
+	}
+	return a.do(ctx, http.MethodDelete, path)
 }

@@ -40,7 +40,7 @@ func (a *Client) Archives(ctx context.Context) ([]apitypes.Archive, []byte, erro
 	return v.Archives, doc, err
 }
 
-// ForgetArchive drops an archive from the API's lists.
+// ForgetArchive is ForgetService with recordings, by the call that releases up to 0.4.0 have too.
 func (a *Client) ForgetArchive(ctx context.Context, id string) error {
 	return a.do(ctx, http.MethodDelete, "/v1/archives/"+url.PathEscape(id))
 }

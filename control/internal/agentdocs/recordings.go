@@ -57,3 +57,9 @@ func (t *Snapshot) recordingLimits() (map[string]apitypes.Retention, uint32) {
 	encoded, _ := json.Marshal(limits) // numbers always encode, and keys are sorted
 	return limits, crc32.ChecksumIEEE(encoded)
 }
+
+// RetentionChecksum changes with the limits that accounts have on their recordings.
+func (t *Snapshot) RetentionChecksum() uint32 {
+	_, sum := t.limits()
+	return sum
+}

@@ -135,6 +135,9 @@ func (t *Snapshot) ScopeFile(rev uint64) *heartbeat.Document {
 	return t.scopeFor(Written{scope: rev, settled: true})
 }
 
+// ScopeFileContent returns the newest scope file, which must not be changed.
+func (t *Snapshot) ScopeFileContent() []byte { return t.scope.Content }
+
 // Issued returns the scope file revision that an agent is to write; 0 = none.
 func (t *Snapshot) Issued(has Written) uint64 {
 	if d := t.scopeFor(has); d != nil {

@@ -25,8 +25,8 @@ func recordingMain(ctx context.Context, args []string, std cli.Streams) int {
 		{Name: "delete", Summary: "delete one recording", Main: recordingDeleteMain},
 		{Name: "delete-stream", Summary: "delete all recordings of a stream", Main: recordingDeleteStreamMain},
 		{Name: "delete-account", Summary: "delete all recordings of an account", Main: recordingDeleteAccountMain},
-		{Name: "archives", Summary: "list the archives, and when each has last reported", Main: listArchivesMain},
-		{Name: "forget-archive", Summary: "forget an archive that is gone for good", Main: forgetArchiveMain},
+		{Name: "archives", Summary: "deprecated: use 'moqmesh fleet services'", Main: listArchivesMain},
+		{Name: "forget-archive", Summary: "deprecated: use 'moqmesh fleet forget --recordings'", Main: forgetArchiveMain},
 	}
 	return cli.DispatchOrFirst(ctx, "moqmesh recording", list, args, std)
 }
@@ -164,7 +164,7 @@ func recordingDeleteAccountMain(ctx context.Context, args []string, std cli.Stre
 }
 
 func listArchivesMain(ctx context.Context, args []string, std cli.Streams) int {
-	c := newCall("moqmesh recording archives", "", "Lists the archives that have reported to the control API.\n").withJSON()
+	c := newCall("moqmesh recording archives", "", "Deprecated: use 'moqmesh fleet services'.\n\nLists the archives that have reported to the control API.\n").withJSON()
 	return c.run(args, std, 0, func(api *controlapi.Client, _ []string) error {
 		all, doc, err := api.Archives(ctx)
 		if err != nil || c.json {
@@ -180,6 +180,6 @@ func listArchivesMain(ctx context.Context, args []string, std cli.Streams) int {
 }
 
 func forgetArchiveMain(ctx context.Context, args []string, std cli.Streams) int {
-	c := newCall("moqmesh recording forget-archive", "ARCHIVE", "Drops an archive and its recordings from the lists of the control API, which stops\nwaiting for it. No recording is deleted, and an archive that still runs reports again.\n")
+	c := newCall("moqmesh recording forget-archive", "ARCHIVE", "Deprecated: use 'moqmesh fleet forget --recordings'.\n\nDrops an archive and its recordings from the lists of the control API, which stops\nwaiting for it. No recording is deleted, and an archive that still runs reports again.\n")
 	return c.run(args, std, 1, func(api *controlapi.Client, rest []string) error { return api.ForgetArchive(ctx, rest[0]) })
 }
