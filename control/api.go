@@ -155,7 +155,7 @@ func (s *Server) register(api huma.API) {
 
 	add(s, api, call{method: "POST", path: "/v1/members/tickets", who: operatorKey, name: "invite", summary: "Create a ticket with which one relay can join within an hour", status: 201}, s.joins.invite)
 	add(s, api, call{method: "POST", path: "/v1/members", who: everybody, name: "join", tag: agentsTag, summary: "Join the fleet with a ticket"}, s.joins.join)
-	add(s, api, call{method: "POST", path: "/v1/members/check-in", who: memberKey, name: "check-in", summary: "Confirm a membership", refused: refusals{"410": "The relay was removed"}}, s.joins.checkIn)
+	add(s, api, call{method: "POST", path: "/v1/members/check-in", who: memberKey, name: "check-in", summary: "Confirm a membership, or change the relay's address", refused: refusals{"409": "Another relay has the address", "410": "The relay was removed"}}, s.joins.checkIn)
 	add(s, api, call{method: "GET", path: "/v1/members", who: operatorKey, name: "list-members", summary: "List the relays that have joined"}, s.joins.list)
 	add(s, api, call{method: "DELETE", path: "/v1/members/{id}", who: operatorKey, name: "remove-member", summary: "End the access of a relay that has joined"}, s.joins.remove)
 	add(s, api, call{method: "GET", path: "/v1/prices", who: operatorKey, name: "list-prices", summary: "List the prices of the regions that are not in the fleet file"}, s.joins.listPrices)

@@ -88,8 +88,8 @@ func memberOf(m store.Member) apitypes.Member {
 	return apitypes.Member{ID: m.ID, Region: m.Region, URL: m.URL, Joined: m.Joined, Transit: m.Transit}
 }
 
-func membershipOf(m store.Member) *membership {
-	return &membership{apitypes.Membership{Member: memberOf(m), NodeToken: apitypes.NodeToken(m.SecretHash, m.URL)}}
+func (s joinAPI) membershipOf(m store.Member) *membership {
+	return &membership{apitypes.Membership{Member: memberOf(m), NodeToken: apitypes.NodeToken(m.SecretHash, m.URL), API: s.publicURL}}
 }
 
 func (s joinAPI) join(ctx context.Context, in *joinRequest) (*membership, error) {
@@ -127,7 +127,7 @@ func (s joinAPI) join(ctx context.Context, in *joinRequest) (*membership, error)
 	}
 	s.log.Info("relay joined", "node", m.ID, "region", m.Region, "peer", callerOf(ctx).address.String())
 	s.docs.RefreshNow(ctx)
-	return membershipOf(m), nil
+	return s.membershipOf(m), nil
 }
 
 func hasKeyID(members []store.Member, kid string) bool {
@@ -149,9 +149,43 @@ func (s joinAPI) checkIn(ctx context.Context, in *checkInRequest) (*membership, 
 			return nil, err
 		}
 	}
-	out := membershipOf(*m)
+	out := s.membershipOf(*m)
+	if in.Body.URL != "" {
+		moved, err := s.move(ctx, *m, in.Body.URL)
+		if err != nil {
+			return nil, err
+		}
+		out = s.membershipOf(moved)
+	}
 	out.Body.Pending = len(s.enforcers.Behind(time.Now(), uint64(m.Joined.UnixMilli()))) > 0 // revisions follow the clock
 	return out, nil
+}
+
+// move gives a member another address. It keeps its id, its region and its keys.
+func (s joinAPI) move(ctx context.Context, m store.Member, to string) (store.Member, error) {
+	address, err := fleet.CheckURL(to)
+	switch {
+	case err != nil:
+		return m, problem(http.StatusUnprocessableEntity, err.Error())
+	case address == m.URL:
+		return m, nil
+	case s.tracker.File() == nil:
+		return m, errNoFleet
+	}
+	var conflict error
+	err = s.store.SetURL(ctx, now(), m.SecretHash, address, func(all []store.Member) error {
+		conflict = s.tracker.File().Get().With(agentdocs.Joined(all)).CheckVacant(m.ID, address)
+		return conflict
+	})
+	if conflict != nil {
+		return m, problem(http.StatusConflict, conflict.Error()).as(codeExists)
+	} else if err != nil {
+		return m, err
+	}
+	s.log.Info("relay changed its address", "node", m.ID, "url", address, "peer", callerOf(ctx).address.String())
+	s.docs.RefreshNow(ctx)
+	m.URL = address
+	return m, nil
 }
 
 // current returns the members that were not removed, as the store has them now.

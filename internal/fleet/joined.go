@@ -58,15 +58,23 @@ func CheckID(id string) error {
 // CheckURL returns the URL of a relay as a fleet has it.
 func CheckURL(s string) (string, error) { return parseURL(s) }
 
+// CheckVacant fails if another relay than the one with an id has a URL.
+func (f *File) CheckVacant(id, relayURL string) error {
+	for _, r := range f.Regions {
+		for _, n := range r.nodes() {
+			if n.ID != id && sameURL(n.URL, relayURL) {
+				return fmt.Errorf("the relay %s has the address %s already: remove it first", n.ID, n.URL)
+			}
+		}
+	}
+	return nil
+}
+
 // NewID chooses an unused id for a relay that joins a region, from the first label of its host name. It fails if
 // the fleet has a relay at that URL.
 func (f *File) NewID(region, relayURL string) (string, error) {
-	for _, r := range f.Regions {
-		for _, n := range r.nodes() {
-			if sameURL(n.URL, relayURL) {
-				return "", fmt.Errorf("the relay %s has the address %s already: remove it first", n.ID, n.URL)
-			}
-		}
+	if err := f.CheckVacant("", relayURL); err != nil {
+		return "", err
 	}
 	u, err := url.Parse(relayURL)
 	if err != nil {

@@ -128,6 +128,23 @@ func (s Members) SetCertificate(ctx context.Context, now time.Time, secretHash, 
 	})
 }
 
+// SetURL gives a member another address, unless vacant fails for the members that were not removed.
+func (s Members) SetURL(ctx context.Context, now time.Time, secretHash, url string, vacant func(all []Member) error) error {
+	return s.db.change(ctx, "move member", func(tx *sql.Tx) error {
+		if err := bump(ctx, tx, scopeRevision, now); err != nil { // first, because it locks the row
+			return err
+		}
+		all, err := members(ctx, tx)
+		if err != nil {
+			return err
+		}
+		if err := vacant(slices.DeleteFunc(all, func(m Member) bool { return m.Removed })); err != nil {
+			return err
+		}
+		return changed(tx.ExecContext(ctx, `UPDATE members SET url = $1 WHERE secret_hash = $2`, url, secretHash))
+	})
+}
+
 // Remove ends a membership. A later member with the same id does not inherit a cordon.
 func (s Members) Remove(ctx context.Context, now time.Time, id string) error {
 	return s.db.change(ctx, "remove member", func(tx *sql.Tx) error {

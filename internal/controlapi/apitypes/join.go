@@ -52,11 +52,13 @@ type Membership struct {
 	Member
 	NodeToken string `json:"node_token" doc:"for GET /v1/cluster/connect"`
 	Pending   bool   `json:"pending,omitempty" doc:"some relays have not been given its key yet"`
+	API       string `json:"api,omitempty" doc:"the setting public_url; a member follows when it changes"`
 }
 
 // CheckIn is what a member reports about its credentials and its machine.
 type CheckIn struct {
 	Certificate string `json:"certificate,omitempty" maxLength:"200" doc:"describes the client certificate that its relay presents"`
+	URL         string `json:"url,omitempty" maxLength:"300" doc:"a new https:// address of the relay, for which the answer has a new node_token"`
 
 	Front *condition.Report `json:"front,omitempty" doc:"what moqmesh join has found wrong on the machine; absent = no news"`
 }
