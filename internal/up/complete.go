@@ -36,6 +36,7 @@ func (m *machine) complete(ctx context.Context, p, running *layout) error {
 	if err := m.openCertificate(ctx, p, running); err != nil {
 		return err
 	}
+	p.chooseInterimName()
 	if _, err := m.folder.Ensure(state.AdminKey, parts.NewKey("")); err != nil || p.member != nil {
 		return err
 	}

@@ -2,32 +2,20 @@ package up
 
 import (
 	"context"
-	"crypto/tls"
-	"crypto/x509"
-	"encoding/pem"
-	"fmt"
-	"net"
 	"net/http"
 	"net/url"
 	"strings"
 	"time"
 
-	"github.com/moqmesh/moqmesh/internal/certs"
-	"github.com/moqmesh/moqmesh/internal/config"
+	"github.com/moqmesh/moqmesh/internal/forwarded"
 	"github.com/moqmesh/moqmesh/internal/proc"
 	"github.com/moqmesh/moqmesh/internal/service/expiry"
 	"github.com/moqmesh/moqmesh/internal/service/httpserve"
-	"github.com/moqmesh/moqmesh/internal/timing"
 	"github.com/moqmesh/moqmesh/internal/up/parts"
-	"github.com/moqmesh/moqmesh/internal/up/state"
 )
 
-const (
-	// maxConnections keeps the connections to the API and the archive within the 28,232 ports that Linux has for them by default.
-	maxConnections = 25_000
-	dnsPeriod      = 5 * time.Second
-	sharePeriod    = 250 * time.Millisecond
-)
+// maxConnections keeps the connections to the API and the archive within the 28,232 ports that Linux has for them by default.
+const maxConnections = 25_000
 
 // router forwards each request on the public port to its part. The first segment of a broadcast's name is a scope
 // such as tn_x, so it cannot be one of these.
@@ -81,16 +69,21 @@ func routeWHIP(unchanged, stripped http.Handler) http.Handler {
 	})
 }
 
-// serveFront serves the public TCP port and keeps the certificate, until ctx ends. It takes the port from kept if that has it,
+// serveFront serves the public TCP port and keeps the certificates, until ctx ends. It takes the port from kept if that has it,
 // and leaves it there.
 func (m *machine) serveFront(ctx context.Context, handler http.Handler, kept *keptPort) error {
 	limit := newFrontLimit(httpserve.ConnectionsWithin(proc.Budget(), maxConnections), m.log)
-	server := httpserve.Server{Handler: httpserve.Front(handler), ReadHeaderTimeout: 10 * time.Second, Grace: time.Second}
-	if !m.local() {
+	check := newNameCheck(m.Settings)
+	m.certs.SetPrecheck(m.precheck(check))
+	server := httpserve.Server{
+		Handler: check.watchRequests(m.certs.Challenges(httpserve.Front(handler))), OnHello: check.watchHello,
+		Proxies: forwarded.Trust(m.TrustedProxies), HTTP1ForProxies: true, ReadHeaderTimeout: 10 * time.Second, Grace: time.Second,
+	}
+	if !m.local() && !m.behindProxy() {
 		server.TLS = m.certs.Store
 	}
 	ports, err := httpserve.Listen(ctx, m.log, httpserve.Port{
-		Key: "port", Kind: "web", Addr: config.HostPort(m.listen(m.Port)), Server: server, Clients: limit.clients, Gather: true,
+		Key: m.publicPorts(true)[0].key, Kind: "web", Addr: m.webListen(), Server: server, Clients: limit.clients, Gather: true,
 		Open: kept.socket,
 	}, httpserve.InternalPort(m.FrontListen, limit.monitoring()))
 	if err != nil {
@@ -100,88 +93,6 @@ func (m *machine) serveFront(ctx context.Context, handler http.Handler, kept *ke
 		ports.Close()
 		return err
 	}
-	// The check uses the socket that is served afterwards. A second one might fail to bind, because parts are starting,
-	// and each holds a copy of the first between fork and exec.
-	if err := m.awaitName(ctx, ports.Socket("web")); err != nil {
-		ports.Close()
-		return err
-	}
-	return ports.Run(ctx, m.certs.Run, m.followCertificate, expiry.Watch{List: m.certs.Credentials, Log: m.log}.Run,
+	return ports.Run(ctx, m.certs.Run, m.followCertificate, m.endInterim, expiry.Watch{List: m.certs.Credentials, Log: m.log}.Run,
 		func(ctx context.Context) error { return m.reportShortages(ctx, &limit.shortages) })
-}
-
-// awaitName holds the first order of a certificate back while the name is known to lead elsewhere: after a refused
-// order the next one waits for half an hour.
-func (m *machine) awaitName(ctx context.Context, ln *net.TCPListener) error {
-	if m.certs.Store.SHA256() != "" {
-		return nil
-	}
-	for said := ""; ; {
-		doubt, err := checkName(ctx, m.Name, ln)
-		if err == nil {
-			if doubt != nil {
-				m.say("%v.", doubt)
-			}
-			m.say("Requesting a certificate for %s.", m.Name)
-			return nil
-		}
-		if err.Error() != said && ctx.Err() == nil {
-			said = err.Error()
-			m.say("%s. The certificate will be requested as soon as that is done.", said)
-		}
-		if err := timing.Sleep(ctx, dnsPeriod); err != nil {
-			return err
-		}
-	}
-}
-
-// followCertificate passes each new certificate on to the parts, and closes m.certified after the first.
-func (m *machine) followCertificate(ctx context.Context) error {
-	shared, failed := "", ""
-	for range timing.Ticks(ctx, sharePeriod) {
-		current := m.certs.Store.SHA256()
-		if current == shared || current == "" {
-			continue
-		}
-		if err := m.shareCertificate(); err != nil {
-			if failed != current {
-				m.say("The relay cannot be given the new certificate: %v.", err)
-			}
-			failed = current
-			continue
-		}
-		if shared == "" {
-			close(m.certified)
-		}
-		shared = current
-	}
-	return context.Cause(ctx)
-}
-
-// shareCertificate writes the certificate and its key into the file that the parts watch. Until the first one has
-// been issued they get a self-signed one.
-func (m *machine) shareCertificate() error {
-	if m.certs.Store.SHA256() == "" {
-		cert, key, err := certs.SelfSigned([]string{m.Name}, time.Now())
-		if err != nil {
-			return err
-		}
-		return m.folder.Write(state.Certificate, string(cert)+string(key))
-	}
-	cert, err := m.certs.Store.GetCertificate(&tls.ClientHelloInfo{ServerName: m.Name})
-	if err != nil {
-		return err
-	}
-	if err := cert.Leaf.VerifyHostname(m.Name); err != nil {
-		return fmt.Errorf("tls.cert: %w", err)
-	}
-	key, err := x509.MarshalPKCS8PrivateKey(cert.PrivateKey)
-	if err != nil {
-		return err
-	}
-	var chain []byte
-	for _, der := range cert.Certificate {
-		chain = append(chain, pem.EncodeToMemory(&pem.Block{Type: "CERTIFICATE", Bytes: der})...)
-	}
-	return m.folder.Write(state.Certificate, string(chain)+string(pem.EncodeToMemory(&pem.Block{Type: "PRIVATE KEY", Bytes: key})))
 }

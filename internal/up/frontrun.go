@@ -40,8 +40,9 @@ func (k *keptPort) close() {
 
 // frontSettings returns the settings without those that concern only the parts or the router.
 func (s Settings) frontSettings() Settings {
-	s.Region, s.Memory = "", MemorySettings{}
+	s.Region, s.interimName, s.Memory = "", "", MemorySettings{}
 	s.RTMPPort, s.RTMPSPort, s.SRTPort, s.WHIPPort = 0, 0, 0, 0
+	s.Public = MappedPorts{web: s.Public.web}
 	s.Relay, s.Meter, s.Control, s.Ingest, s.Archive, s.HLS, s.Transcode, s.Fleet = nil, nil, nil, nil, nil, nil, nil, nil
 	return s
 }
@@ -83,7 +84,7 @@ func (m *machine) startFront(ctx context.Context) error {
 	ctx, cancel := context.WithCancel(context.WithoutCancel(ctx))
 	front := m.with(p)
 	var running sync.WaitGroup
-	if p.certs.Store.SHA256() != "" { // otherwise the front checks more than this
+	if p.certificateFor(p.Name) != nil { // otherwise the front checks more than this
 		running.Go(func() {
 			if _, err := lookUp(ctx, p.Name); err != nil && ctx.Err() == nil {
 				m.say("%v.", err)

@@ -1,6 +1,7 @@
 package up
 
 import (
+	"cmp"
 	"net"
 	"slices"
 	"strconv"
@@ -80,7 +81,7 @@ func (p *layout) layers() map[string]plan.Layers {
 		}
 		return all
 	}
-	web := p.webURL(p.Port)
+	web := p.publicURL()
 	add(plan.ControlPart, p.Control, shared.Control(plan.Control{
 		Listen: p.inner.api, Internal: p.inner.internal[plan.ControlPart], PublicURL: web, RelayFingerprint: p.pin,
 		Postgres: p.usesPostgres(),
@@ -114,7 +115,7 @@ func (p *layout) node() string {
 	return "origin"
 }
 
-func (p *layout) relayURL() string { return p.url("https", p.Port) + "/" }
+func (p *layout) relayURL() string { return p.url("https", p.dialled().QUIC) + "/" }
 
 func (p *layout) apiURL() string {
 	if p.member != nil {
@@ -126,10 +127,11 @@ func (p *layout) apiURL() string {
 func (p *layout) relay() plan.Relay {
 	r := plan.Relay{
 		Name: plan.RelayPart, ID: p.node(), URL: p.relayURL(), Joined: p.member != nil,
-		Listen: p.listen(p.Port), Web: p.inner.relayWeb, TCP: p.inner.relayTCP, Admin: p.inner.admin,
+		Certificates: p.certificatePaths(), Listen: p.listen(p.Port), Web: p.inner.relayWeb, TCP: p.inner.relayTCP, Admin: p.inner.admin,
 		Internal: p.inner.internal[plan.RelayPart], AgentInternal: p.inner.internal[plan.MeterPart],
 	}
 	if r.Joined {
+		r.URL = cmp.Or(p.member.URL, r.URL) // until the API has accepted a new one
 		r.PeersURL = plan.PeersURL(p.apiURL(), p.member.NodeToken)
 	} else if p.plansTrees() {
 		r.PeersURL = p.serverPeersURL(p.apiURL(), r.URL)
@@ -165,10 +167,11 @@ func (p *layout) service(part, listen string, urls ...string) plan.Service {
 
 // ingestURLs returns the public addresses of the ingest.
 func (p *layout) ingestURLs(whip string) (urls []string) {
+	dialled := p.dialled()
 	for _, at := range []struct {
 		scheme string
 		port   int
-	}{{"rtmps", p.RTMPSPort}, {"rtmp", p.RTMPPort}, {"srt", p.SRTPort}} {
+	}{{"rtmps", dialled.RTMPS}, {"rtmp", dialled.RTMP}, {"srt", dialled.SRT}} {
 		if at.port != 0 {
 			urls = append(urls, p.url(at.scheme, at.port))
 		}
@@ -181,18 +184,17 @@ func (p *layout) ingestURLs(whip string) (urls []string) {
 
 // ingest returns the settings of the ingest, with all protocols that have a port.
 func (p *layout) ingest() plan.Layers {
-	urls := p.ingestURLs(p.webURL(p.Port) + "whip/")
+	urls := p.ingestURLs(p.publicURL() + "whip/")
 	l := p.shared().Ingest(p.service(plan.IngestPart, p.listen(p.RTMPPort), urls...)).With(plan.Values{
 		"rtmps": p.listen(p.RTMPSPort), "srt": p.listen(p.SRTPort), "whip": nil, "whip_udp": p.listen(p.WHIPPort),
 		"connect.inner": []string{p.relayURL() + "=tcp://" + p.inner.relayTCP + "/"},
 	})
 	if p.WHIPPort != 0 {
 		l.Fixed["whip"] = p.inner.whip
-		l.Defaults["whip_public"] = []string{net.JoinHostPort(p.Name, strconv.Itoa(p.WHIPPort))}
+		l.Defaults["whip_public"] = []string{net.JoinHostPort(p.host(), strconv.Itoa(p.dialled().WHIP))}
 	}
 	if p.RTMPSPort != 0 {
-		certificate := []string{p.folder.Path(state.Certificate)}
-		l.Fixed["tls.cert"], l.Fixed["tls.key"] = certificate, certificate
+		l.Fixed["tls.cert"], l.Fixed["tls.key"] = p.certificatePaths(), p.certificatePaths()
 	}
 	return l
 }

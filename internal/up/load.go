@@ -41,6 +41,7 @@ func load(o Options) (state.Record, *layout, error) {
 	if err != nil {
 		return record, nil, err
 	}
+	past := pastNames(record)
 	flags := make(map[string]string)
 	maps.Copy(flags, record.Flags)
 	maps.Copy(flags, o.Flags)
@@ -59,12 +60,19 @@ func load(o Options) (state.Record, *layout, error) {
 		args = append(args, o.Folder.Path(state.SettingsFile))
 	}
 	p := &layout{folder: o.Folder, member: record.Member}
-	_, report, err := Schema.Load(config.Sources{Args: args, Env: os.LookupEnv, ReadFile: config.ReadFile}, func(s *Settings, _ *config.Report) config.Problems {
-		if s.Name == "" && o.DefaultName != "" {
+	_, report, err := Schema.Load(config.Sources{Args: args, Env: os.LookupEnv, ReadFile: config.ReadFile}, func(s *Settings, r *config.Report) config.Problems {
+		if _, set := r.Origins["earlier_names"]; !set {
+			s.EarlierNames = past
+		}
+		if s.Name == "" && s.PublicURL == "" && o.DefaultName != "" {
 			s.Name, flags["name"] = o.DefaultName, o.DefaultName
 		}
 		return p.take(s)
 	})
+	record.Names = past
+	if !p.local() {
+		record.Names = append([]string{p.Name}, p.EarlierNames...)
+	}
 	if report.File != "" {
 		p.overriding = overriding(flags, report.File)
 	}
@@ -110,7 +118,7 @@ func Checker() service.Checker {
 			if len(r.Origins) == 0 && filepath.Base(r.File) != state.SettingsFile { // or every empty file would be taken for ours
 				return config.Problems{{Text: "no settings"}}
 			}
-			if s.Name == "" { // it may be on the command line
+			if s.Name == "" && s.PublicURL == "" { // it may be on the command line
 				s.Name = "live.example.com"
 			}
 			return (&layout{folder: "/"}).take(s)

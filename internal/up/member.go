@@ -60,12 +60,8 @@ func (m *machine) chooseRole(p *layout) error {
 			}
 		}
 		p.member = &state.Member{API: o.API}
-	case o.API != "" && o.API != known.API:
-		return fmt.Errorf("this machine is a member of %s: remove it there first, or use another --state", known.API)
-	default:
-		if err := p.checkMembership(); err != nil {
-			return err
-		}
+	case o.API != "" && o.API != known.API && o.Ticket == "":
+		return fmt.Errorf("this machine is a member of %s: to join %s, get a ticket there with 'moqmesh fleet invite'", known.API, o.API)
 	}
 	m.record.Member = p.member
 	if api, err := url.Parse(m.member.API); err != nil {
@@ -76,21 +72,13 @@ func (m *machine) chooseRole(p *layout) error {
 	return nil
 }
 
-// checkMembership refuses settings that give a joined relay another address than the fleet knows.
-func (p *layout) checkMembership() error {
-	if p.member != nil && p.member.URL != p.relayURL() {
-		return fmt.Errorf("this relay has joined as %s: to change its name or port, remove it and let it join again", p.member.URL)
-	}
-	return nil
-}
-
 // runMember joins the fleet if need be, and runs a relay until ctx ends or the member is removed.
 func (m *machine) runMember(ctx context.Context) error {
 	err := m.serveFleet(ctx)
 	if statusOf(err) != http.StatusGone {
 		return err
 	}
-	m.member.Removed = true
+	m.record.Member.Removed = true
 	saved := m.folder.Save(m.record)
 	m.runner.Stop()
 	return errors.Join(ErrRemoved, saved, m.forgetKeys())
@@ -102,11 +90,15 @@ func (m *machine) serveFleet(ctx context.Context) error {
 		return err
 	}
 	if m.options.Ticket != "" {
-		if err := m.join(ctx); err != nil {
+		join := m.join
+		if m.options.API != m.member.API {
+			join = m.joinElsewhere
+		}
+		if err := join(ctx); err != nil {
 			return err
 		}
 	}
-	api, err := m.memberAPI()
+	api, err := m.memberAPI(m.member.API)
 	if err != nil {
 		return err
 	}
@@ -118,7 +110,7 @@ func (m *machine) serveFleet(ctx context.Context) error {
 		return err
 	}
 	tasks, ctx := errgroup.WithContext(ctx)
-	tasks.Go(func() error { return m.keepCheckingIn(ctx, api) })
+	tasks.Go(func() error { return m.keepCheckingIn(ctx) })
 	tasks.Go(func() error { return m.renewToken(ctx, key) })
 	tasks.Go(func() error {
 		awaitAcceptance(ctx, api)
@@ -142,8 +134,8 @@ func awaitAcceptance(ctx context.Context, api *controlapi.Client) {
 	}
 }
 
-func (m *machine) memberAPI() (*controlapi.Client, error) {
-	base, err := url.Parse(m.member.API)
+func (m *machine) memberAPI(address string) (*controlapi.Client, error) {
+	base, err := url.Parse(address)
 	if err != nil {
 		return nil, err
 	}
@@ -172,12 +164,15 @@ func (m *machine) join(ctx context.Context) error {
 	default:
 		return fmt.Errorf("%s: %w", m.member.API, err)
 	}
-	*m.member = state.Member{API: m.member.API, ID: got.ID, Region: got.Region, URL: got.URL, NodeToken: got.NodeToken}
+	if m.member.ID == "" && got.API != "" { // the operator has chosen the address
+		m.member.PublicAPI = withSlash(got.API)
+	}
+	*m.member = m.updatedMember(ctx, *m.member, got)
 	return m.folder.Save(m.record)
 }
 
 func (m *machine) askToJoin(ctx context.Context) (got apitypes.Membership, err error) {
-	api, err := m.memberAPI()
+	api, err := m.memberAPI(m.member.API)
 	if err != nil {
 		return got, err
 	}
@@ -196,9 +191,13 @@ func statusOf(err error) int {
 	return problem.Status
 }
 
-// forgetKeys deletes what would give this machine access again if the API's store were restored from a backup.
+// memberSecrets returns the files that would give this machine access again if the API's store were restored from a backup.
+func memberSecrets() []string {
+	return []string{state.MemberKey, state.ClusterKey, state.ClusterToken, state.PeerCache, state.ScopeFile(plan.RelayPart)}
+}
+
 func (m *machine) forgetKeys() (err error) {
-	for _, name := range []string{state.MemberKey, state.ClusterKey, state.ClusterToken, state.PeerCache, state.ScopeFile(plan.RelayPart)} {
+	for _, name := range memberSecrets() {
 		if failed := os.Remove(m.folder.Path(name)); !errors.Is(failed, fs.ErrNotExist) {
 			err = errors.Join(err, failed)
 		}
@@ -207,22 +206,45 @@ func (m *machine) forgetKeys() (err error) {
 }
 
 // keepCheckingIn returns when the API says that the member was removed. The agent reports an API that does not answer.
-func (m *machine) keepCheckingIn(ctx context.Context, api *controlapi.Client) error {
-	for last := 0; ; {
-		call, cancel := context.WithTimeout(ctx, callTimeout)
-		_, err := api.CheckIn(call, apitypes.CheckIn{Certificate: m.current().clientCertificate()})
-		cancel()
-		status := statusOf(err)
-		if status == http.StatusGone {
+func (m *machine) keepCheckingIn(ctx context.Context) error {
+	for said := ""; ; {
+		p, notice := m.current(), ""
+		switch err := m.checkInOnce(ctx, p); statusOf(err) {
+		case http.StatusGone:
 			return err
+		case http.StatusUnauthorized:
+			notice = p.member.API + " does not know this relay, as after a restore from an older backup. Let it join again with a new ticket."
+		case http.StatusConflict, http.StatusUnprocessableEntity:
+			notice = fmt.Sprintf("%s refuses this relay's new settings, so its address stays %s: %v", p.member.API, p.member.URL, err)
 		}
-		if status == http.StatusUnauthorized && last != status {
-			m.say("%s does not know this relay, as after a restore from an older backup. Let it join again with a new ticket.", m.member.API)
+		if notice != "" && notice != said {
+			m.say("%s", notice)
 		}
-		if last = status; timing.Sleep(ctx, checkInPeriod) != nil {
+		if said = notice; timing.Sleep(ctx, checkInPeriod) != nil {
 			return context.Cause(ctx)
 		}
 	}
+}
+
+// checkInOnce tells the API of a new address of this relay, and applies the answer. It returns the error of the call.
+func (m *machine) checkInOnce(ctx context.Context, p *layout) error {
+	api, err := m.memberAPI(p.member.API)
+	if err != nil {
+		return err
+	}
+	report := apitypes.CheckIn{Certificate: p.clientCertificate()}
+	if p.relayURL() != p.member.URL && p.certificateFor(p.host()) != nil {
+		report.URL = p.relayURL()
+	}
+	got, err := checkIn(ctx, api, report)
+	if err != nil {
+		return err
+	}
+	if err := m.followFleet(ctx, got); err != nil && ctx.Err() == nil {
+		m.say("Cannot follow a change of address yet, and will keep trying: %v", err)
+		return timing.Sleep(ctx, lastRestart)
+	}
+	return nil
 }
 
 // clientCertificate describes the certificate that the settings file gives the relay, for links to older relays.

@@ -83,9 +83,12 @@ func (s Settings) dialled() MappedPorts {
 	}
 }
 
+// host returns the name in public addresses.
+func (s Settings) host() string { return cmp.Or(s.interimName, s.Name) }
+
 // url returns the URL of a port that clients dial, without a path.
 func (s Settings) url(scheme string, port int) string {
-	address := net.JoinHostPort(s.Name, strconv.Itoa(port))
+	address := net.JoinHostPort(s.host(), strconv.Itoa(port))
 	if scheme == "https" {
 		address = strings.TrimSuffix(address, ":443")
 	}
@@ -107,7 +110,7 @@ func (s Settings) publicURL() string { return s.webURL(s.dialled().web) }
 const maxEarlierNames = 10
 
 // names returns all names of this machine. It has a certificate for each, and the front and the relay choose by SNI. The first
-// is the one in public addresses.
+// is the setting name.
 func (s Settings) names() []string { return append([]string{s.Name}, s.EarlierNames...) }
 
 // completeEarlierNames removes repetitions and the current name, and reports what is not a name.

@@ -112,10 +112,7 @@ func (m *machine) reconfigure(ctx context.Context, flags map[string]string) (Cha
 	running := m.current()
 	record, next, err := load(Options{Folder: m.folder, Flags: flags})
 	if err == nil {
-		next.member, record.Member = m.member, m.member
-		err = next.checkMembership()
-	}
-	if err == nil {
+		next.member, record.Member = running.member, running.member
 		err = m.complete(ctx, next, running)
 	}
 	if err != nil {

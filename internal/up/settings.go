@@ -53,6 +53,8 @@ type Settings struct {
 	HLS       config.Table `key:"hls" flag:"-" help:"further settings of the HLS server"`
 	Transcode config.Table `key:"transcode" flag:"-" help:"further settings of the transcoder, which runs if ffmpeg is installed"`
 	Fleet     config.Table `key:"fleet" flag:"-" help:"further keys of the fleet file, such as alerts, prices_per_gb and cheapest_trees"`
+
+	interimName string // the earlier name that stands in while Name has no certificate; "" = none does
 }
 
 // Schema describes the settings.

@@ -128,6 +128,8 @@ type Record struct {
 	Format int `json:"format"`
 	// Flags are the settings that were given on the command line, by the names of their flags.
 	Flags map[string]string `json:"flags,omitempty"`
+	// Names are the name of the last run, and the earlier ones that it kept.
+	Names []string `json:"names,omitempty"`
 	// The first account and stream of a server.
 	Account Credential `json:"account,omitzero"`
 	Stream  Credential `json:"stream,omitzero"`
@@ -150,6 +152,7 @@ type Member struct {
 	URL       string `json:"url,omitempty"`
 	NodeToken string `json:"node_token,omitempty"`
 	Removed   bool   `json:"removed,omitempty"`
+	PublicAPI string `json:"public_api,omitempty"` // the public URL that the API has last named
 }
 
 // Load reads the record. That of a new folder is empty.

@@ -1,0 +1,115 @@
+package up
+
+import (
+	"context"
+	"crypto/tls"
+	"crypto/x509"
+	"encoding/pem"
+	"fmt"
+	"slices"
+	"time"
+
+	"github.com/moqmesh/moqmesh/internal/certs"
+	"github.com/moqmesh/moqmesh/internal/timing"
+	"github.com/moqmesh/moqmesh/internal/up/state"
+)
+
+// sharePeriod is the interval at which the front looks for new certificates to pass on.
+const sharePeriod = 250 * time.Millisecond
+
+// certificateFiles returns the files in which the parts find certificates and their keys, in the order of the names. The
+// operator's own certificate is one file for all names.
+func (s Settings) certificateFiles() []string {
+	files := []string{state.Certificate}
+	for n := 2; n <= len(s.tls().ACME); n++ {
+		files = append(files, fmt.Sprintf("run/certificate-%d.pem", n))
+	}
+	return files
+}
+
+func (p *layout) certificatePaths() (paths []string) {
+	for _, file := range p.certificateFiles() {
+		paths = append(paths, p.folder.Path(file))
+	}
+	return paths
+}
+
+// certificateFor returns the certificate that is valid for a name; nil = there is none.
+func (p *layout) certificateFor(name string) *tls.Certificate {
+	cert, err := p.certs.Store.GetCertificate(&tls.ClientHelloInfo{ServerName: name})
+	if err != nil || cert.Leaf.VerifyHostname(name) != nil {
+		return nil
+	}
+	return cert
+}
+
+// followCertificate passes each new certificate on to the parts, and closes m.certified once they have one for public addresses.
+func (m *machine) followCertificate(ctx context.Context) error {
+	var shared, failed []certs.Entry
+	announced := false
+	for range timing.Ticks(ctx, sharePeriod) {
+		named := m.certificateFor(m.host()) != nil // first, so that the listing has it
+		current := m.certs.Store.Listing().Certificates
+		if !slices.Equal(current, shared) {
+			if err := m.shareCertificate(); err != nil {
+				if !slices.Equal(current, failed) {
+					m.say("The relay cannot be given the new certificate: %v.", err)
+				}
+				failed = current
+				continue
+			}
+			shared = current
+		}
+		if named && !announced {
+			announced = true
+			close(m.certified)
+		}
+	}
+	return context.Cause(ctx)
+}
+
+// shareCertificate writes the certificates and their keys into the files that the parts watch. Until one has been issued for
+// the name they get a self-signed one. The file of another name without a certificate repeats the first.
+func (m *machine) shareCertificate() error {
+	first, err := m.firstCertificate()
+	if err != nil {
+		return err
+	}
+	names := m.names()
+	for i, file := range m.certificateFiles() {
+		content := first
+		if cert := m.certificateFor(names[i]); cert != nil {
+			if content, err = encodePair(cert); err != nil {
+				return err
+			}
+		}
+		if err := m.folder.Write(file, content); err != nil {
+			return err
+		}
+	}
+	return nil
+}
+
+func (m *machine) firstCertificate() (string, error) {
+	if cert := m.certificateFor(m.Name); cert != nil {
+		return encodePair(cert)
+	}
+	if m.Cert != "" {
+		return "", fmt.Errorf("tls.cert: the certificate is valid for %v, not %s", m.certs.Store.Names(), m.Name)
+	}
+	cert, key, err := certs.SelfSigned([]string{m.Name}, time.Now())
+	return string(cert) + string(key), err
+}
+
+// encodePair returns a certificate chain and its key in PEM form.
+func encodePair(cert *tls.Certificate) (string, error) {
+	key, err := x509.MarshalPKCS8PrivateKey(cert.PrivateKey)
+	if err != nil {
+		return "", err
+	}
+	var chain []byte
+	for _, der := range cert.Certificate {
+		chain = append(chain, pem.EncodeToMemory(&pem.Block{Type: "CERTIFICATE", Bytes: der})...)
+	}
+	return string(chain) + string(pem.EncodeToMemory(&pem.Block{Type: "PRIVATE KEY", Bytes: key})), nil
+}

@@ -1,0 +1,68 @@
+package up
+
+import (
+	"context"
+	"slices"
+
+	"github.com/moqmesh/moqmesh/internal/certs"
+	"github.com/moqmesh/moqmesh/internal/timing"
+	"github.com/moqmesh/moqmesh/internal/up/state"
+)
+
+// pastNames returns the names that a folder has been run with, the latest first. Up to 0.4.0 only the flag was remembered.
+func pastNames(r state.Record) []string {
+	if name, ok := certs.Identifier(r.Flags["name"]); r.Names == nil && ok && name != loopback {
+		return []string{name}
+	}
+	return r.Names[:min(len(r.Names), maxEarlierNames)]
+}
+
+// chooseInterimName keeps an earlier name in public addresses while the new one has no certificate, since its DNS record may
+// be missing for hours.
+func (p *layout) chooseInterimName() {
+	if p.tls().ACME == nil || p.certificateFor(p.Name) != nil {
+		return
+	}
+	if i := slices.IndexFunc(p.EarlierNames, func(name string) bool { return p.certificateFor(name) != nil }); i >= 0 {
+		p.interimName = p.EarlierNames[i]
+	}
+}
+
+// endInterim puts the name into public addresses as soon as it has a certificate. It returns when ctx ends.
+func (m *machine) endInterim(ctx context.Context) error {
+	if m.interimName != "" {
+		m.say("Addresses keep the name %s until %s has a certificate.", m.interimName, m.Name)
+	}
+	for range timing.Ticks(ctx, sharePeriod) {
+		if m.current().interimName == "" || m.certificateFor(m.Name) == nil {
+			continue
+		}
+		changes, err := m.changeLayout(ctx, func(p *layout) error {
+			p.interimName = ""
+			return m.with(p).shareCertificate()
+		})
+		if err == nil {
+			m.say("The name is now %s. %v", m.Name, changes)
+		} else if ctx.Err() == nil {
+			m.say("Cannot change to the name %s: %v", m.Name, err)
+			_ = timing.Sleep(ctx, lastRestart) // the loop ends with ctx
+		}
+	}
+	return context.Cause(ctx)
+}
+
+// changeLayout applies an edited copy of the current layout. Unlike a reload it does not read the settings again.
+func (m *machine) changeLayout(ctx context.Context, edit func(*layout) error) (Changes, error) {
+	return m.change(ctx, func(ctx context.Context) (Changes, error) {
+		running := m.current()
+		next := *running
+		if err := edit(&next); err != nil {
+			return Changes{}, err
+		}
+		changes, err := m.switchTo(ctx, &next)
+		if err != nil {
+			_, _ = m.switchTo(ctx, running) // so that the caller tries again; the first error says what is wrong
+		}
+		return changes, err
+	})
+}
