@@ -192,7 +192,7 @@ var pastAlerts = map[fleet.AlertType]string{
 
 // recovered is [report] for an active alert whose cause has gone; "" = it has not.
 func recovered(v fleet.Overview, a fleet.Alert) string {
-	if pastAlerts[a.Type] == "" || current(v, a) {
+	if pastAlerts[a.Type] == "" || v.Agrees(a) {
 		return ""
 	}
 	return pastAlerts[a.Type] + strings.TrimPrefix(report(a), alerts[a.Type])
@@ -270,54 +270,9 @@ type sentAlert struct {
 func newSentAlerts(v fleet.Overview) []sentAlert {
 	all, known := make([]sentAlert, len(v.Alerts)), make(map[string]bool)
 	for i, a := range v.Alerts {
-		all[i] = sentAlert{a, !known[a.Subject()] && !current(v, a)}
+		all[i] = sentAlert{a, !known[a.Subject()] && !v.Agrees(a)}
 		known[a.Subject()] = true
 	}
 	slices.SortStableFunc(all, func(a, b sentAlert) int { return b.At.Compare(a.At) })
 	return all
-}
-
-// current reports whether an alert agrees with the current state.
-func current(v fleet.Overview, a fleet.Alert) bool {
-	switch a.Type {
-	case apitypes.ShortageBegan, apitypes.ShortageEnded: // they are never held back
-		return true
-	case fleet.RecordingMissing, fleet.RecordingResumed:
-		return (len(v.Unrecorded) > 0) == (a.Type == fleet.RecordingMissing)
-	case fleet.ServiceDown, fleet.ServiceUp:
-		return slices.ContainsFunc(v.Services, func(s fleet.Service) bool {
-			return s.ID == a.Node && (s.Status == fleet.Unknown || (s.Status == fleet.Down) == (a.Type == fleet.ServiceDown))
-		})
-	}
-	if a.Subject() == "store" {
-		return (v.Store != nil) == (a.Type == fleet.StoreDown)
-	}
-	if a.Subject() == "fleet" {
-		serves := slices.ContainsFunc(v.Regions, func(r fleet.RegionFull) bool {
-			return r.Edges > 0 && (r.Condition == fleet.Up || r.Condition == fleet.Partly)
-		})
-		return serves == (a.Type == fleet.FleetUp)
-	}
-	if a.Scope != "" {
-		publishes := func(n fleet.NodeFull) bool { return n.Publishers[a.Scope] > 0 }
-		there := slices.ContainsFunc(v.Regions, func(r fleet.RegionFull) bool { return slices.ContainsFunc(r.Nodes, publishes) })
-		return there == (a.Type == fleet.PublisherBack)
-	}
-	for _, r := range v.Regions {
-		if a.Node == "" && r.ID == a.Region {
-			serves := r.Condition == fleet.Up || r.Condition == fleet.Partly
-			return r.Condition == fleet.Unknown || serves == (a.Type == fleet.RegionUp)
-		}
-		if i := slices.IndexFunc(r.Nodes, func(n fleet.NodeFull) bool { return n.ID == a.Node }); a.Node != "" && i >= 0 {
-			is := r.Nodes[i].Status
-			switch a.Type {
-			case fleet.RelayDown:
-				return is == fleet.Down || is == fleet.Unknown
-			case fleet.RelaySaturated:
-				return is == fleet.Saturated || is == fleet.Unknown
-			}
-			return is != fleet.Down && is != fleet.Saturated
-		}
-	}
-	return true
 }
