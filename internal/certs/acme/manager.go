@@ -57,8 +57,9 @@ type Manager struct {
 	names   atomic.Pointer[[]string]
 	renamed chan struct{} // signals Run that there are other names, or another shared store
 	certs   atomic.Pointer[[]*tls.Certificate]
-	serving sync.WaitGroup   // listeners for the authority
-	held    map[string]*held // of Load, and then of Run
+	failure atomic.Pointer[error] // see Failure
+	serving sync.WaitGroup        // listeners for the authority
+	held    map[string]*held      // of Load, and then of Run
 
 	shared     atomic.Pointer[Shared]
 	challenges singleflight.Group // queries of the shared store, by name
@@ -80,6 +81,10 @@ func New(cfg Config) *Manager {
 
 // Certificates returns those that there are now, in the order of the names.
 func (m *Manager) Certificates() []*tls.Certificate { return *m.certs.Load() }
+
+// Failure returns why the last attempt to obtain or renew a certificate has failed; nil = all names that are not optional are
+// in order.
+func (m *Manager) Failure() error { return *cmp.Or(m.failure.Load(), new(error)) }
 
 // Load reads the certificates that are kept. It asks nobody, and fails only if there can be no folder.
 func (m *Manager) Load() error {
@@ -138,6 +143,7 @@ func (m *Manager) round(ctx context.Context) time.Duration {
 	}
 	if err := m.folder.open(); err != nil {
 		m.cfg.Log.Error("no folder for certificates", "err", err)
+		m.failure.Store(&err)
 		return wait
 	}
 	m.exchangeAll(ctx)
@@ -162,9 +168,14 @@ func (m *Manager) round(ctx context.Context) time.Duration {
 
 // passesPrecheck reports whether an order may be placed, and otherwise postpones it.
 func (m *Manager) passesPrecheck(ctx context.Context, h *held) bool {
-	if m.Precheck == nil || h.valid(time.Now()) || m.Precheck(ctx, h.name) == nil {
+	if m.Precheck == nil || h.valid(time.Now()) {
 		return true
 	}
+	err := m.Precheck(ctx, h.name)
+	if err == nil {
+		return true
+	}
+	h.err = err
 	h.postpone(time.Now())
 	return false
 }
@@ -210,11 +221,17 @@ func (m *Manager) read(h *held) {
 // show puts the certificates in force.
 func (m *Manager) show() {
 	var all []*tls.Certificate
+	var failure error
 	for _, name := range *m.names.Load() {
-		if h := m.held[name]; h != nil && h.cert != nil && !h.lapsed(time.Now()) {
+		h := m.held[name]
+		if h != nil && h.cert != nil && !h.lapsed(time.Now()) {
 			all = append(all, h.cert)
 		}
+		if h != nil && h.err != nil && !h.optional && failure == nil {
+			failure = fmt.Errorf("%s: %w", name, h.err)
+		}
 	}
+	m.failure.Store(&failure)
 	m.certs.Store(&all)
 }
 
@@ -246,6 +263,7 @@ func (m *Manager) obtain(ctx context.Context, h *held) {
 		return
 	}
 	now := time.Now()
+	h.err = err
 	no := refused(err)
 	if no {
 		_ = m.folder.refuse(h.name, now) // it counts for restarts alone

@@ -21,6 +21,7 @@ type held struct {
 	failed int       // attempts in a row, for the same reason
 	no     bool      // the last one because the authority said no
 	placed *placed   // nil = no order is open
+	err    error     // why the last attempt has failed; nil = none has since the certificate was taken over
 }
 
 // Limits of Let's Encrypt, the tightest of the large authorities: 5 failed checks of a name in an hour, each attempt being
@@ -64,7 +65,7 @@ func (h *held) postpone(now time.Time) {
 // has takes over a certificate whose file was written at kept.
 func (h *held) has(cert *tls.Certificate, kept time.Time) {
 	life := cert.Leaf.NotAfter.Sub(cert.Leaf.NotBefore)
-	h.cert, h.kept, h.failed, h.placed = cert, kept, 0, nil
+	h.cert, h.kept, h.failed, h.placed, h.err = cert, kept, 0, nil, nil
 	h.renew = cert.Leaf.NotBefore.Add(life / 3 * 2)
 	if life < shortLife {
 		h.renew = cert.Leaf.NotBefore.Add(life / 2)

@@ -29,6 +29,10 @@ type Credential struct {
 	certs.Entry        // a token has no SHA256
 
 	Peer, Subject string // the address and name of that peer
+
+	Server  bool  // whether the program's listeners present it
+	Failure error // why the ACME authority has issued no new one; nil = it was not asked in vain
+	managed bool  // whether it comes from that authority
 }
 
 func (c Credential) kind() string {
@@ -68,7 +72,8 @@ func TokenFile(key, name string) []Credential {
 }
 
 // ServerCertificates returns those of a store that come from files, and then those from ACME; files and managed are
-// their numbers. Self-signed ones are left out: they are renewed in time. store may be nil.
+// their numbers. Self-signed ones are left out: they are renewed in time. If the authority has failed to issue
+// the first, one without times stands for it. store may be nil.
 func ServerCertificates(store *certs.Store, key string, files int, acmeKey string, managed int) (found []Credential) {
 	if store == nil {
 		return nil
@@ -78,7 +83,15 @@ func ServerCertificates(store *certs.Store, key string, files int, acmeKey strin
 		if i == files {
 			key = acmeKey
 		}
-		found = append(found, Credential{Key: key, Entry: entry})
+		found = append(found, Credential{Key: key, Entry: entry, Server: true, managed: i >= files})
+	}
+	if failure := store.Failure(); failure != nil && managed > 0 {
+		if len(found) <= files {
+			found = append(found, Credential{Key: acmeKey, Server: true, managed: true})
+		}
+		for i := min(files, len(found)-1); i < len(found); i++ {
+			found[i].Failure = failure
+		}
 	}
 	return found
 }
@@ -94,7 +107,7 @@ func ClientCertificate(client *certs.Client) []Credential {
 // Expired reports the credentials that have expired, as warnings about a configuration.
 func Expired(all []Credential) (found config.Problems) {
 	for _, c := range all {
-		found.AddIf(time.Now().After(c.NotAfter), c.Key, "the %s expired at %s", c.kind(), c.NotAfter.Format(time.RFC3339))
+		found.AddIf(!c.awaited() && time.Now().After(c.NotAfter), c.Key, "the %s expired at %s", c.kind(), c.NotAfter.Format(time.RFC3339))
 	}
 	return found
 }
@@ -118,7 +131,7 @@ func (w Watch) Run(ctx context.Context) error {
 // Warn logs each expiring credential as often as lines allows, and again as soon as it has expired.
 func (w Watch) Warn(now time.Time, lines *throttle.Lines) {
 	for _, c := range w.List() {
-		if !c.expiring(now) {
+		if !c.expiring(now) || c.awaited() {
 			continue
 		}
 		log, id := w.Log.With("key", c.Key), c.SHA256
@@ -160,6 +173,9 @@ func (Watch) Describe(out chan<- *prometheus.Desc) {
 func (w Watch) Collect(out chan<- prometheus.Metric) {
 	first, expiring := make(map[string]Credential), make(map[string]float64)
 	for _, c := range w.List() {
+		if c.awaited() {
+			continue
+		}
 		if other, ok := first[c.Key]; !ok || c.NotAfter.Before(other.NotAfter) {
 			first[c.Key] = c
 		}
