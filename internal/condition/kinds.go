@@ -4,7 +4,10 @@
 // The package does no IO and reads no clock.
 package condition
 
-import "slices"
+import (
+	"slices"
+	"strings"
+)
 
 // Code names a kind of condition. It is also the type of the alert that begins one.
 type Code string
@@ -123,8 +126,8 @@ var Kinds = []Kind{
 		Advice:  "Check its machine, and that the relay and its agent are running.",
 	},
 	{
-		Code: RelayUnreachable, Severity: Warning, Outage: true,
-		Summary: "no other relay can reach a relay that has joined, so it is not offered to viewers",
+		Code: RelayUnreachable, Severity: Warning,
+		Summary: "other relays cannot reach a relay that has joined",
 		Advice:  "Open its port for UDP and TCP in every firewall, and check that its name leads to its machine.",
 	},
 	{
@@ -205,3 +208,19 @@ func (c Code) Kind() Kind {
 		Advice:  "Read that program's log, and upgrade the control API.",
 	}
 }
+
+// OfAlert returns the kind of condition that an alert of a type begins or ends.
+func OfAlert(alertType string) (k Kind, ends bool) {
+	if i := slices.IndexFunc(Kinds, func(k Kind) bool { return k.end != "" && k.end == alertType }); i >= 0 {
+		return Kinds[i], true
+	}
+	code, ends := strings.CutSuffix(alertType, endSuffix)
+	if ends && !strings.Contains(code, ".") { // a newer release may have a code such as lease.ended
+		code, ends = alertType, false
+	}
+	return Code(code).Kind(), ends
+}
+
+// Tracked reports whether the control API follows conditions of this kind by rules of their own, which also name the alert
+// that ends them. Any other kind lasts for as long as it is reported.
+func (k Kind) Tracked() bool { return k.end != "" }
