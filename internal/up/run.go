@@ -14,6 +14,7 @@ import (
 	"sync/atomic"
 	"time"
 
+	"github.com/moqmesh/moqmesh/internal/condition"
 	"github.com/moqmesh/moqmesh/internal/launch"
 	"github.com/moqmesh/moqmesh/internal/logging"
 	"github.com/moqmesh/moqmesh/internal/notify"
@@ -52,6 +53,8 @@ type supervisor struct {
 	started  atomic.Bool                  // whether the summary has been printed
 	servable latch                        // opens once the public port is served with a certificate
 	changes  chan func(context.Context)
+	// conditions are sent to the control API, which makes alerts of them. Any goroutine may raise and clear them.
+	conditions condition.Set
 
 	record state.Record
 	runner parts.Runner
