@@ -2,7 +2,6 @@ package store
 
 import (
 	"bufio"
-	"bytes"
 	"context"
 	"database/sql"
 	"encoding/json"
@@ -81,13 +80,18 @@ func (s *database) Backup(ctx context.Context, now time.Time, to io.Writer) erro
 	if err := s.noIdleTimeout(ctx, tx); err != nil {
 		return explain("back up store", err)
 	}
-	w := bufio.NewWriter(to)
-	out := json.NewEncoder(w)
-	if err := out.Encode(header{backupName, schema, now.UTC()}); err != nil {
+	if err := json.NewEncoder(to).Encode(header{backupName, schema, now.UTC()}); err != nil {
 		return explain("write backup", err)
 	}
+	return dumpAll(ctx, tx, tablesOf(schema), to)
+}
+
+// dumpAll writes the rows of some tables, and the line that ends them.
+func dumpAll(ctx context.Context, tx *sql.Tx, tables []string, to io.Writer) error {
+	w := bufio.NewWriter(to)
+	out := json.NewEncoder(w)
 	var rows int64
-	for _, table := range tablesOf(schema) {
+	for _, table := range tables {
 		n, err := dump(ctx, tx, table, out)
 		if err != nil {
 			return explain("back up "+table, err)
@@ -150,7 +154,13 @@ func (s *database) Restore(ctx context.Context, now time.Time, from io.Reader) e
 	if err := s.prepareRestore(ctx, h.Schema); err != nil {
 		return err
 	}
-	if err := s.refill(ctx, now, h.Schema, in); err != nil {
+	err := s.refill(ctx, now, h.Schema, func(tx *sql.Tx) error {
+		if err := s.fill(ctx, tx, tables, in); err != nil {
+			return err
+		}
+		return noteRestore(ctx, tx, now)
+	})
+	if err != nil {
 		return err
 	}
 	return s.Migrate(ctx)
@@ -198,7 +208,8 @@ func empty(ctx context.Context, q querier, schema int64) error {
 	return nil
 }
 
-func (s *database) refill(ctx context.Context, now time.Time, schema int64, in *json.Decoder) error {
+// refill has an empty store filled in one transaction.
+func (s *database) refill(ctx context.Context, now time.Time, schema int64, fill func(*sql.Tx) error) error {
 	return s.change(ctx, "restore store", func(tx *sql.Tx) error {
 		if err := s.noIdleTimeout(ctx, tx); err != nil {
 			return err
@@ -209,10 +220,7 @@ func (s *database) refill(ctx context.Context, now time.Time, schema int64, in *
 		if _, err := tx.ExecContext(ctx, `DELETE FROM revisions`); err != nil {
 			return err
 		}
-		if err := fill(ctx, tx, in); err != nil {
-			return err
-		}
-		if err := noteRestore(ctx, tx, now); err != nil {
+		if err := fill(tx); err != nil {
 			return err
 		}
 		for _, which := range []revision{scopeRevision, routesRevision, cordonsRevision} {
@@ -222,60 +230,4 @@ func (s *database) refill(ctx context.Context, now time.Time, schema int64, in *
 		}
 		return nil
 	})
-}
-
-func fill(ctx context.Context, tx *sql.Tx, in *json.Decoder) error {
-	for n := int64(0); ; n++ {
-		var l line
-		if err := in.Decode(&l); err != nil {
-			return fmt.Errorf("row %d of the backup: %w", n+1, err)
-		}
-		if l.End != nil {
-			if *l.End != n {
-				return fmt.Errorf("the backup has %d rows and says %d", n, *l.End)
-			}
-			return nil
-		}
-		if err := insert(ctx, tx, l); err != nil {
-			return fmt.Errorf("row %d of the backup: %w", n+1, err)
-		}
-	}
-}
-
-// insert adds one row. Table and column names are looked up, never taken from the backup.
-func insert(ctx context.Context, tx *sql.Tx, l line) error {
-	for _, table := range tables {
-		if table != l.Table {
-			continue
-		}
-		names, err := columns(ctx, tx, table)
-		if err != nil {
-			return err
-		}
-		names = slices.DeleteFunc(names, func(name string) bool { return name == derived[table] })
-		var marks bytes.Buffer
-		var args []any
-		for i, name := range names {
-			fmt.Fprintf(&marks, ", $%d", i+1)
-			v := l.Row[name]
-			if number, ok := v.(json.Number); ok {
-				if v, err = number.Int64(); err != nil {
-					return err
-				}
-			}
-			args = append(args, v)
-		}
-		_, err = tx.ExecContext(ctx, `INSERT INTO `+table+` (`+strings.Join(names, ", ")+`) VALUES (`+marks.String()[2:]+`)`, args...)
-		return err
-	}
-	return fmt.Errorf("no table %.32q", l.Table)
-}
-
-func columns(ctx context.Context, tx *sql.Tx, table string) ([]string, error) {
-	rows, err := tx.QueryContext(ctx, `SELECT * FROM `+table+` LIMIT 0`)
-	if err != nil {
-		return nil, err
-	}
-	defer rows.Close()
-	return rows.Columns()
 }
