@@ -20,6 +20,7 @@ import (
 	"github.com/moqmesh/moqmesh/control/internal/alerting"
 	"github.com/moqmesh/moqmesh/control/internal/checkpoint"
 	"github.com/moqmesh/moqmesh/control/internal/store"
+	"github.com/moqmesh/moqmesh/control/internal/storemove"
 	"github.com/moqmesh/moqmesh/control/internal/tracker"
 	"github.com/moqmesh/moqmesh/control/internal/webhook"
 	"github.com/moqmesh/moqmesh/internal/config"
@@ -78,12 +79,19 @@ func New(ctx context.Context, cfg conf.Control, log *slog.Logger) (*Server, erro
 	if warning != "" {
 		log.Warn("configuration", "warning", warning)
 	}
+	if err := storemove.RefuseMoved(at); err != nil {
+		return nil, err
+	}
 	if s.store, err = store.Open(at); err != nil {
 		return nil, err
 	}
 	if err := s.lockStore(ctx, at); err != nil {
 		s.Close()
 		return nil, fmt.Errorf("store %s: %w", at, err)
+	}
+	if err := s.settleMove(ctx, at); err != nil {
+		s.Close()
+		return nil, err
 	}
 	s.watch = s.store.NewWatch()
 	s.alerts = alerting.New(alerting.Config{

@@ -25,6 +25,10 @@ func withStore(p program, flags []string, open func(string) (*store.Store, error
 	if err != nil {
 		return err
 	}
+	return openStore(p, cfg, open, do)
+}
+
+func openStore(p program, cfg conf.Control, open func(string) (*store.Store, error), do func(*store.Store) error) error {
 	at, warning, err := control.FindStore(cfg)
 	if err != nil {
 		return err
@@ -49,8 +53,15 @@ func existing(at string) (*store.Store, error) {
 }
 
 func migrate(ctx context.Context, p program, _ string, flags []string) error {
-	return withStore(p, flags, store.Open, func(s *store.Store) error {
+	cfg, err := conf.LoadStore(flags, p.env, config.ReadFile)
+	if err != nil {
+		return err
+	}
+	return openStore(p, cfg, store.Open, func(s *store.Store) error {
 		if err := s.Migrate(ctx); err != nil {
+			return err
+		}
+		if err := control.ImportStore(ctx, cfg, s); err != nil {
 			return err
 		}
 		schema, err := s.Schema(ctx)

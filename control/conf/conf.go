@@ -30,6 +30,7 @@ type Control struct {
 
 	Store          string        `key:"store" secret:"url" help:"SQLite file on a local disk, or a postgres:// URL that several instances share"`
 	StoreFile      string        `key:"store_file" help:"file whose first line is the value of store, for a URL with a password"`
+	StoreImport    string        `key:"store_import" help:"SQLite file of an earlier store; if it exists, it is copied into the empty PostgreSQL store before the API starts, and renamed to FILE.moved"`
 	KeyRotation    time.Duration `key:"key_rotation" help:"age at which the key that signs tokens is replaced; at least 1h"`
 	UsageKeep      time.Duration `key:"usage_keep" help:"how long records of ended sessions are kept; at least 1h. Their usage is kept for good"`
 	UsageHoursKeep time.Duration `key:"usage_hours_keep" help:"how long usage is kept by the hour; after that it is kept by the day. 0 = only for the present day"`
