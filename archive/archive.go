@@ -43,6 +43,10 @@ func Settings() service.Settings[conf.Config] {
 }
 
 func run(ctx context.Context, p *service.Process) int {
+	if len(p.Args) > 0 && p.Args[0] == "probe" {
+		p.Args = p.Args[1:]
+		return probe(ctx, p)
+	}
 	if len(p.Args) > 0 && commands[p.Args[0]] != nil {
 		command := commands[p.Args[0]]
 		p.Args = p.Args[1:]

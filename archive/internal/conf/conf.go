@@ -93,8 +93,9 @@ func Default() Config {
 	}
 }
 
-const commandsHelp = `Commands, which come before the settings, change nothing, and work while the archive runs:
+const commandsHelp = `Commands, which come before the settings, change no recording, and work while the archive runs:
   dry-run   say what these settings would hide and delete
+  probe     check that the bucket takes uploads and deletes, and holds no other archive
   verify    read every chunk of the folder or bucket, and name what is missing or damaged`
 
 // Schema describes the settings.
