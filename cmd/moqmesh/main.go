@@ -33,6 +33,9 @@ func commands() []cli.Command {
 	return []cli.Command{
 		upcmd.Up,
 		upcmd.Join,
+		upcmd.Backup,
+		upcmd.Restore,
+		upcmd.Move,
 		mediacmd.Publish,
 		mediacmd.Subscribe,
 		mediacmd.Announced,

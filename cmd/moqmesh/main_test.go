@@ -125,7 +125,7 @@ func startRelay(args ...string) (addrs map[string]string, stop func(), err error
 // TestHelp compares every -h with its golden file.
 func TestHelp(t *testing.T) {
 	for _, words := range []string{
-		"", "up", "join", "fleet invite", "fleet remove", "fleet price", "publish", "subscribe", "announced", "routes", "fleet", "fleet relays", "fleet tokens", "fleet cordon", "fleet kick", "fleet usage", "fleet costs", "fleet tree", "fleet alert",
+		"", "up", "join", "backup", "restore", "move", "fleet invite", "fleet remove", "fleet price", "publish", "subscribe", "announced", "routes", "fleet", "fleet relays", "fleet tokens", "fleet cordon", "fleet kick", "fleet usage", "fleet costs", "fleet tree", "fleet alert",
 		"fleet alert test", "fleet alert ack", "fetch", "token", "token generate", "token sign", "token verify", "version", "account", "account create", "account suspend", "stream", "stream change", "timeline", "timeline clip", "recording", "recording delete-stream", "apply", "audit", "what-if",
 	} {
 		var out, stderr strings.Builder

@@ -1,45 +1,17 @@
 package backup
 
 import (
-	"bytes"
 	"context"
-	"errors"
 	"fmt"
-	"os"
-	"os/exec"
-	"path/filepath"
-	"slices"
 	"strings"
 
-	controlconf "github.com/moqmesh/moqmesh/control/conf"
+	"github.com/moqmesh/moqmesh/internal/up/parts"
 	"github.com/moqmesh/moqmesh/internal/up/state"
 )
 
 // pieceSize is the size of a piece of the store, in bytes. Tar wants the size of a file before its content, and pieces need no
 // temporary file, for which a full disk would have no room.
 const pieceSize = 4 << 20
-
-// storeCommand prepares a command of moqmesh-control for a store. The location is not an argument, which others could see.
-func storeCommand(ctx context.Context, bin, at string, args ...string) *exec.Cmd {
-	cmd := exec.CommandContext(ctx, filepath.Join(bin, "moqmesh-control"), args...)
-	cmd.Env = slices.DeleteFunc(os.Environ(), func(v string) bool { return strings.HasPrefix(v, controlconf.Prefix) })
-	cmd.Env = append(cmd.Env, controlconf.Prefix+"STORE="+at)
-	return cmd
-}
-
-// run runs a command. Its error is what the command has said, if anything.
-func run(cmd *exec.Cmd) error {
-	var said bytes.Buffer
-	cmd.Stderr = &said
-	err := cmd.Run()
-	switch {
-	case errors.Is(err, os.ErrNotExist):
-		return fmt.Errorf("%s is missing: install all programs there, or name their folder with --bin", cmd.Path)
-	case err != nil && said.Len() > 0:
-		return errors.New(strings.TrimSpace(said.String()))
-	}
-	return err
-}
 
 // storeAt returns the location of a kind of store.
 func (s settings) storeAt(kind string) (string, error) {
@@ -59,9 +31,9 @@ func (c *creation) addStore(ctx context.Context) error {
 		return err
 	}
 	out := &pieces{to: c.out}
-	cmd := storeCommand(ctx, c.options.Bin, at, "backup", "-")
-	cmd.Stdout = out
-	if err := run(cmd); out.err == nil && err != nil { // otherwise the command has only lost its reader
+	cmd := parts.StoreCommand(c.options.Bin, at, "backup", "-")
+	cmd.Out = out
+	if err := cmd.Run(ctx); out.err == nil && err != nil { // otherwise the command has only lost its reader
 		return err
 	}
 	return out.flush()
@@ -102,7 +74,7 @@ func (r *restoration) fillStore(ctx context.Context) error {
 	if err != nil {
 		return err
 	}
-	err = run(storeCommand(ctx, r.options.Bin, at, "restore", r.options.Folder.Path(state.Restoring)))
+	err = parts.StoreCommand(r.options.Bin, at, "restore", r.options.Folder.Path(state.Restoring)).Run(ctx)
 	switch {
 	case err == nil:
 		r.note("Whatever was changed since then is undone: withdrawn keys work again, and newer accounts, streams and keys are gone.")

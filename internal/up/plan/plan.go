@@ -37,6 +37,8 @@ func (p Plan) Control(c Control) Layers {
 	}
 	if !c.Postgres {
 		fixed["store"], fixed["store_file"] = p.Folder.Path(state.Store), nil
+	} else {
+		fixed["store_import"] = p.Folder.Path(state.Store)
 	}
 	if c.RelayFingerprint != "" {
 		fixed["relay_cert_sha256"] = []string{c.RelayFingerprint}

@@ -25,6 +25,9 @@ func (f Folder) Settings(r Record) (*config.Editor, error) {
 	return config.NewEditor(f.SettingsPath(r), content)
 }
 
+// MovedStore is the name that [Store] gets when its data has moved to PostgreSQL.
+const MovedStore = Store + ".moved"
+
 // postgresURL is the file with the URL of the database, which may have a password.
 const postgresURL = "secrets/postgres.url"
 

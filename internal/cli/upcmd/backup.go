@@ -1,0 +1,151 @@
+package upcmd
+
+import (
+	"context"
+	"errors"
+	"fmt"
+	"io"
+	"io/fs"
+	"os"
+	"path/filepath"
+	"time"
+
+	"github.com/moqmesh/moqmesh/internal/cli"
+	"github.com/moqmesh/moqmesh/internal/fsutil"
+	"github.com/moqmesh/moqmesh/internal/text"
+	"github.com/moqmesh/moqmesh/internal/up/backup"
+)
+
+// Backup is "moqmesh backup".
+var Backup = cli.NewCommand("backup", "write this machine's server or relay into a file, while it runs", func() *backupLine { return new(backupLine) })
+
+// Restore is "moqmesh restore".
+var Restore = cli.NewCommand("restore", "set up a server or relay from a backup", func() *restoreLine { return new(restoreLine) })
+
+const backupAbout = `Writes the accounts, streams, usage, keys, certificates and settings of "moqmesh up" or
+"moqmesh join" into a new FILE; - = standard output. The service may be running, and is
+not disturbed. Whoever has the file has all keys.
+`
+
+const restoreAbout = `Fills a new or empty state folder from a FILE of "moqmesh backup"; - = standard input.
+The machine and the folder may be other ones than those of the backup. Afterwards, start
+the service with "moqmesh up" or the unit moqmesh-up.
+`
+
+// parseFile returns the one argument of a command line.
+func parseFile(f *cli.FlagSet, args []string) (string, error) {
+	rest, err := f.ParseArgs(args, 1)
+	if err != nil {
+		return "", err
+	}
+	if len(rest) == 0 {
+		return "", f.UsageErrorf("want the name of a file, such as moqmesh.tar.gz")
+	}
+	return rest[0], nil
+}
+
+type backupLine struct {
+	options backup.Options
+	file    string
+}
+
+func (l *backupLine) Parse(args []string) (err error) {
+	f := cli.NewFlags("moqmesh backup", "FILE", backupAbout)
+	var folders folderFlags
+	folders.add(f)
+	f.BoolVar(&l.options.Recordings, "recordings", false, "include the recordings")
+	if l.file, err = parseFile(f, args); err != nil {
+		return err
+	}
+	l.options.Folder, l.options.Bin, err = folders.find()
+	return err
+}
+
+func (l *backupLine) Run(ctx context.Context, std cli.Streams) error {
+	var made backup.Result
+	create := func(to io.Writer) error {
+		return l.options.Folder.AsOwner(func() (err error) {
+			made, err = backup.Create(ctx, l.options, to)
+			return err
+		})
+	}
+	var err error
+	switch {
+	case l.file != "-":
+		err = writeNew(l.file, create)
+	case cli.IsTerminal(std.Out):
+		err = errors.New("standard output is a terminal: redirect it, or name a file")
+	default:
+		err = create(std.Out)
+	}
+	if err == nil {
+		tell(std.Err, "Backed up "+made.Folder+". The backup has all keys, so keep it secret.")
+		tell(std.Err, made.Notes...)
+	}
+	return err
+}
+
+// writeNew creates a file that only its owner can read, and that has its name only once it is whole.
+func writeNew(name string, write func(io.Writer) error) error {
+	taken := fmt.Errorf("%s exists, and no backup is overwritten: give another name", name)
+	if _, err := os.Lstat(name); err == nil {
+		return taken
+	}
+	f, err := fsutil.Create(name, fsutil.Options{Mode: 0o600, Exclusive: true})
+	if err != nil {
+		return err
+	}
+	defer f.Discard()
+	if err := write(f); err != nil {
+		return err
+	}
+	if err = f.Commit(); errors.Is(err, fs.ErrExist) {
+		return taken
+	}
+	return err
+}
+
+type restoreLine struct {
+	options backup.RestoreOptions
+	file    string
+}
+
+func (l *restoreLine) Parse(args []string) (err error) {
+	f := cli.NewFlags("moqmesh restore", "FILE", restoreAbout)
+	var folders folderFlags
+	folders.add(f)
+	var database secretFlag
+	database.add(f, "postgres", "`URL` of a database in place of the one that the server used")
+	f.Func("archive-folder", "new or empty `FOLDER` for the recordings (default: in the state folder)", func(dir string) (err error) {
+		l.options.ArchiveFolder, err = filepath.Abs(dir)
+		return err
+	})
+	if l.file, err = parseFile(f, args); err != nil {
+		return err
+	}
+	if l.options.Postgres, err = readPostgres(f, database); err != nil {
+		return err
+	}
+	l.options.Folder, l.options.Bin, err = folders.find()
+	return err
+}
+
+func (l *restoreLine) Run(ctx context.Context, std cli.Streams) error {
+	in := std.In
+	if l.file != "-" {
+		f, err := os.Open(l.file)
+		if err != nil {
+			return text.FileError(err)
+		}
+		defer func() { _ = f.Close() }() // it was only read
+		in = f
+	}
+	restored, err := backup.Restore(ctx, l.options, in)
+	if err != nil {
+		return err
+	}
+	tell(std.Out, fmt.Sprintf("Restored the backup of %s into %s.", restored.Created.Format(time.RFC3339), l.options.Folder))
+	tell(std.Out, restored.Notes...)
+	tell(std.Out, "Make sure that the original is off, and start the service with 'moqmesh up' or 'systemctl enable --now moqmesh-up'.")
+	return nil
+}
