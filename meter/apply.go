@@ -1,7 +1,6 @@
 package meter
 
 import (
-	"bytes"
 	"context"
 	"encoding/json"
 	"errors"
@@ -11,9 +10,10 @@ import (
 
 	"github.com/moqmesh/moqmesh/control/heartbeat"
 	"github.com/moqmesh/moqmesh/internal/fsutil"
+	"github.com/moqmesh/moqmesh/internal/scopefile"
+	"github.com/moqmesh/moqmesh/internal/tasklog"
 	"github.com/moqmesh/moqmesh/relay/admin"
 	"github.com/moqmesh/moqmesh/relay/coordfile"
-	"github.com/moqmesh/moqmesh/token"
 )
 
 // sharedFile lets the group read: the relay may run as another user.
@@ -26,11 +26,9 @@ const applyTime = 5 * time.Second
 type applier struct {
 	orders      *orders
 	relay       *admin.Client
-	scopeFile   string // "" = not managed
-	coordinator string // "" = not managed
-	failures    *failureLog
-
-	scopes os.FileInfo // state of the scope file when it was last found correct; nil = never
+	scopeFile   scopefile.Keeper // without a path if it is not managed
+	coordinator string           // "" = not managed
+	failures    *tasklog.Log
 
 	ours  []coordfile.Routes // our routes that may be in the coordinator file
 	noted uint64             // revision of the newest of them
@@ -60,9 +58,9 @@ func (a *applier) round(ctx context.Context) (ok bool) {
 	closeErr, scopeErr, routesErr := a.closeTokens(ctx), a.keepScopes(scope), a.keepRoutes(ctx, routes)
 	a.orders.report(scopeErr)
 	if ctx.Err() == nil || errors.Is(context.Cause(ctx), context.DeadlineExceeded) { // unless we are shutting down
-		a.failures.note("sessions not closed", a.relay.URL, closeErr)
-		a.failures.note("scope file not written", a.scopeFile, scopeErr)
-		a.failures.note("coordinator file not written", a.coordinator, routesErr)
+		a.failures.Note("sessions not closed", a.relay.URL, closeErr)
+		a.failures.Note("scope file not written", a.scopeFile.Path, scopeErr)
+		a.failures.Note("coordinator file not written", a.coordinator, routesErr)
 	}
 	return errors.Join(closeErr, scopeErr, routesErr) == nil
 }
@@ -82,38 +80,15 @@ func (a *applier) closeTokens(ctx context.Context) error {
 // keepScopes writes the scope file if its content is not the wanted one. Without a scope file the revision counts as
 // written, so that the API does not send it again.
 func (a *applier) keepScopes(d document) error {
-	if a.scopeFile == "" || d.want.Rev == 0 {
+	if a.scopeFile.Path == "" || d.want.Rev == 0 {
 		a.orders.wrote(d.want.Rev, 0)
 		return nil
 	}
-	if d.written == d.want.Rev && a.scopesStand(d.want.Content) {
-		return nil
-	}
-	if _, err := token.ParseScopeFile(d.want.Content); err != nil { // the relay would refuse it
-		return fmt.Errorf("the API sent none: %w", err)
-	}
-	if err := fsutil.WriteFile(a.scopeFile, d.want.Content, sharedFile); err != nil {
+	if err := a.scopeFile.Keep(d.want.Content); err != nil {
 		return err
 	}
 	a.orders.wrote(d.want.Rev, 0)
 	return nil
-}
-
-// scopesStand reports whether the scope file has the wanted content. It is read again only if the file has changed.
-func (a *applier) scopesStand(want []byte) bool {
-	info, err := os.Stat(a.scopeFile)
-	if err != nil {
-		return false
-	}
-	if was := a.scopes; was != nil && os.SameFile(was, info) && was.Size() == info.Size() && was.ModTime().Equal(info.ModTime()) {
-		return true
-	}
-	content, err := os.ReadFile(a.scopeFile)
-	if err != nil || !bytes.Equal(content, want) {
-		return false
-	}
-	a.scopes = info
-	return true
 }
 
 // keepRoutes ensures that our routes are in the coordinator file, whoever wrote it last.
@@ -155,7 +130,7 @@ func (a *applier) keepDamaged(d *coordfile.Damage) {
 	if err := fsutil.WriteFile(kept, d.Content, sharedFile); err != nil {
 		kept = ""
 	}
-	a.failures.log.Warn("coordinator file was invalid and has been replaced", "source", a.coordinator, "kept", kept, "err", d.Err)
+	a.failures.Logger.Warn("coordinator file was invalid and has been replaced", "source", a.coordinator, "kept", kept, "err", d.Err)
 }
 
 // memory is saved beside the coordinator file, so that the agent can remove or restore its entries while no API
@@ -184,10 +159,8 @@ func (a *applier) remember(want heartbeat.Document, next coordfile.Routes) error
 
 // recall loads what an earlier process has written.
 func (a *applier) recall() {
-	if content, err := os.ReadFile(a.scopeFile); err == nil {
-		if f, err := token.ParseScopeFile(content); err == nil {
-			a.orders.scope = document{want: heartbeat.Document{Rev: f.Rev, Content: content}, written: f.Rev}
-		}
+	if content, rev := a.scopeFile.Recall(); content != nil {
+		a.orders.scope = document{want: heartbeat.Document{Rev: rev, Content: content}, written: rev}
 	}
 	if a.coordinator == "" {
 		return

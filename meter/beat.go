@@ -12,6 +12,7 @@ import (
 
 	"github.com/moqmesh/moqmesh/control/heartbeat"
 	"github.com/moqmesh/moqmesh/internal/controlapi"
+	"github.com/moqmesh/moqmesh/internal/tasklog"
 	"github.com/moqmesh/moqmesh/internal/timing"
 )
 
@@ -24,7 +25,7 @@ type beater struct {
 	watch    *watcher
 	orders   *orders
 	prober   *prober
-	failures *failureLog
+	failures *tasklog.Log
 	usual    time.Duration // interval requested by the API
 }
 
@@ -39,9 +40,9 @@ func (b *beater) run(ctx context.Context) error {
 		if ctx.Err() != nil {
 			return context.Cause(ctx)
 		}
-		b.failures.note(noHeartbeat, b.to.Base.String(), err)
+		b.failures.Note(noHeartbeat, b.to.Base.String(), err)
 		if failures++; err != nil {
-			wait = min(retryAfter(failures), max(b.usual, period)) // longer intervals would look like silence
+			wait = min(tasklog.RetryAfter(failures), max(b.usual, period)) // longer intervals would look like silence
 		} else {
 			failures = 0
 		}
@@ -68,8 +69,8 @@ func (b *beater) once(ctx context.Context) (wait time.Duration, err error) {
 	}
 	b.builder.acknowledged(reply)
 	b.prober.want(time.Now(), b.api, reply.Probe)
-	b.failures.note("files of an API are ignored", b.to.Base.String(), b.orders.take(b.api, beat, reply))
-	b.failures.note("the API warns", b.to.Base.String(), warning(reply))
+	b.failures.Note("files of an API are ignored", b.to.Base.String(), b.orders.take(b.api, beat, reply))
+	b.failures.Note("the API warns", b.to.Base.String(), warning(reply))
 	b.usual = nextBeat(reply)
 	return b.usual - time.Since(began), nil
 }

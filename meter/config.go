@@ -9,6 +9,7 @@ import (
 	"github.com/moqmesh/moqmesh/internal/config"
 	"github.com/moqmesh/moqmesh/internal/logging"
 	"github.com/moqmesh/moqmesh/internal/text"
+	"github.com/moqmesh/moqmesh/internal/usage/usageupload"
 )
 
 // Config is the configuration of an agent. The zero value of a field means "none".
@@ -45,7 +46,7 @@ func Default() Config { return Config{Logging: logging.Default} }
 func (c Config) WithDefaults() Config {
 	c.RelayID = cmp.Or(c.RelayID, c.Node)
 	if c.OffsetFile == "" && c.Log != "" {
-		c.OffsetFile = c.Log + ".offset"
+		c.OffsetFile = usageupload.OffsetFile(c.Log)
 	}
 	return c
 }

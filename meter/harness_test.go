@@ -4,6 +4,7 @@ import (
 	"context"
 	"encoding/json"
 	"errors"
+	"fmt"
 	"io"
 	"net/http"
 	"net/http/httptest"
@@ -56,6 +57,9 @@ func (h *host) run(r *fakeRelay) {
 }
 
 const testKey = "0123456789abcdef"
+
+// line is a record of a session log.
+func line(id string) string { return fmt.Sprintf(`{"id":%q,"addr":"192.0.2.1"}`, id) + "\n" }
 
 // fakeRelay has sessions by token id.
 type fakeRelay struct {

@@ -16,10 +16,13 @@ import (
 	"golang.org/x/sync/errgroup"
 
 	"github.com/moqmesh/moqmesh/internal/httpclient"
+	"github.com/moqmesh/moqmesh/internal/scopefile"
 	"github.com/moqmesh/moqmesh/internal/service/httpserve"
 	"github.com/moqmesh/moqmesh/internal/source"
+	"github.com/moqmesh/moqmesh/internal/tasklog"
 	"github.com/moqmesh/moqmesh/internal/text"
 	"github.com/moqmesh/moqmesh/internal/timing"
+	"github.com/moqmesh/moqmesh/internal/usage/usageupload"
 	"github.com/moqmesh/moqmesh/relay/admin"
 )
 
@@ -38,11 +41,10 @@ type Meter struct {
 	beats    []*beater // one for each API; none without a node id
 	apply    *applier
 	prober   *prober
-	scopes   *scopePoller     // nil with a node id, or without a scope file
-	usage    *reporter        // nil without a session log
-	running  *runningReporter // likewise
+	scopes   *scopePoller        // nil with a node id, or without a scope file
+	usage    *usageupload.Config // nil without a session log
 	version  string
-	failures *failureLog
+	failures *tasklog.Log
 }
 
 // New reads the key files of a valid configuration. It makes no requests.
@@ -55,7 +57,7 @@ func New(ctx context.Context, cfg Config, opts Options) (*Meter, error) {
 	if err := errors.Join(err1, err2); err != nil {
 		return nil, err
 	}
-	failures, orders := newFailureLog(log), newOrders(len(cfg.API))
+	failures, orders := tasklog.New(log), newOrders(len(cfg.API))
 	m.failures = failures
 	transport := cmp.Or[http.RoundTripper](opts.Transport, httpclient.Default)
 	clients := clients{adminURL: cfg.AdminURL, apiKey: apiKey, adminKey: adminKey, transport: transport}
@@ -71,7 +73,7 @@ func New(ctx context.Context, cfg Config, opts Options) (*Meter, error) {
 		relay: relay(), pidFile: cfg.RelayPIDFile, failures: failures, seen: make(chan struct{}),
 		gauge: gauge{cores: cfg.CPUCores, memBytes: cfg.MemLimitMB << 20, byPID: cfg.RelayPIDFile != ""},
 	}
-	m.apply = &applier{orders: orders, relay: relay(), scopeFile: cfg.ScopeFile, coordinator: cfg.CoordinatorFile, failures: failures}
+	m.apply = &applier{orders: orders, relay: relay(), scopeFile: scopefile.Keeper{Path: cfg.ScopeFile}, coordinator: cfg.CoordinatorFile, failures: failures}
 	m.apply.recall()
 	m.prober = newProber(len(cfg.API), log)
 	for i, api := range clients.apis() {
@@ -85,11 +87,11 @@ func New(ctx context.Context, cfg Config, opts Options) (*Meter, error) {
 		m.scopes = &scopePoller{apis: clients.apis(), apply: m.apply}
 	}
 	if cfg.Log != "" {
-		m.usage = &reporter{
-			uploader: newUploader(cfg, clients.apis()), tail: tail{name: cfg.Log},
-			offsetFile: cfg.OffsetFile, failures: failures, log: log,
+		m.usage = &usageupload.Config{
+			File: cfg.Log, OffsetFile: cfg.OffsetFile, Failures: failures,
+			SendEnded: newUploader(cfg, clients.apis(), "/v1/usage").send,
+			SendOpen:  newUploader(cfg, clients.apis(), "/v1/usage/running").send,
 		}
-		m.running = &runningReporter{uploader: newUploader(cfg, clients.apis()), log: cfg.Log, failures: failures}
 	}
 	return m, nil
 }
@@ -143,8 +145,7 @@ func (m *Meter) serve(ctx context.Context, ports httpserve.Group) error {
 		g.Go(func() error { return m.scopes.run(ctx) })
 	}
 	if m.usage != nil {
-		g.Go(func() error { return m.usage.run(ctx) })
-		g.Go(func() error { return m.running.run(ctx) })
+		g.Go(func() error { return usageupload.Run(ctx, *m.usage) })
 	}
 	return g.Wait()
 }

@@ -16,7 +16,9 @@ import (
 	"time"
 
 	"github.com/moqmesh/moqmesh/control/heartbeat"
+	"github.com/moqmesh/moqmesh/internal/tasklog"
 	"github.com/moqmesh/moqmesh/internal/test/testdisk"
+	"github.com/moqmesh/moqmesh/internal/usage/usageupload"
 )
 
 const (
@@ -88,7 +90,7 @@ func TestMeterBeforeRelay(t *testing.T) {
 			t.Errorf("the upstream is %q", f.upstream())
 		}
 		api.set(func(a *fakeAPI) { a.fault = nil })
-		pass(longestWait + 2*period)
+		pass(tasklog.LongestWait + 2*period)
 		if b, _ := api.last(); !b.RelayOK || b.Sessions != 0 || len(api.reply.Close) > 0 {
 			t.Errorf("with the relay: %+v, still to close %q", b, api.reply.Close)
 		}
@@ -150,7 +152,7 @@ func TestMeterBadAPI(t *testing.T) {
 				}
 				_, before := api.last()
 				api.set(func(a *fakeAPI) { a.fault, a.reply.Scope = nil, scope(12, scope2) })
-				pass(longestWait + 2*period)
+				pass(tasklog.LongestWait + 2*period)
 				if _, n := api.last(); n <= before || f.read("scope.json") != scope2 {
 					t.Errorf("afterwards: %d beats after %d, scope file %s", n, before, f.read("scope.json"))
 				}
@@ -387,14 +389,14 @@ func TestMeterUploadsUsageWhenItStops(t *testing.T) {
 			stop := start(t, h, c)
 			pass(period / 2)
 			var lines strings.Builder
-			for i := range maxRecords + 1 {
+			for i := range usageupload.MaxRecords + 1 {
 				lines.WriteString(line(strconv.Itoa(i)))
 			}
 			f.write("sessions.jsonl", lines.String())
-			wantRecords, wantTime := maxRecords+1, time.Duration(0)
+			wantRecords, wantTime := usageupload.MaxRecords+1, time.Duration(0)
 			if hangs {
 				api.set(func(a *fakeAPI) { a.fault = func(_ http.ResponseWriter, req *http.Request) { <-req.Context().Done() } })
-				wantRecords, wantTime = 0, flushTimeout
+				wantRecords, wantTime = 0, usageupload.FlushTimeout
 			}
 			began := time.Now()
 			stop()

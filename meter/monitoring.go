@@ -7,24 +7,24 @@ import (
 	"github.com/prometheus/client_golang/prometheus"
 
 	"github.com/moqmesh/moqmesh/internal/service/httpserve"
+	"github.com/moqmesh/moqmesh/internal/usage/usageupload"
 )
 
 // Failures of an agent's main task.
 const (
 	noHeartbeat = "no heartbeat"
 	noScopeFile = "no scope file from the API"
-	noUpload    = "usage not uploaded"
 )
 
 // ready returns nil while the agent's main task works with at least one API.
 func (m *Meter) ready(context.Context) error {
-	failure := noUpload
+	failure := usageupload.NotUploaded
 	if len(m.beats) > 0 {
 		failure = noHeartbeat
 	} else if m.scopes != nil {
 		failure = noScopeFile
 	}
-	if _, works := m.failures.count(failure); !works {
+	if _, works := m.failures.Count(failure); !works {
 		return errors.New(failure)
 	}
 	return nil
@@ -38,9 +38,9 @@ func (m *Meter) listen(ctx context.Context) (httpserve.Group, error) {
 	failing := prometheus.NewGaugeFunc(prometheus.GaugeOpts{
 		Name: "moqmesh_meter_failing_tasks", Help: "Tasks whose last attempt failed; the log names them.",
 	}, func() float64 {
-		n, _ := m.failures.count("")
+		n, _ := m.failures.Count("")
 		return float64(n)
 	})
 	monitoring := httpserve.Monitoring(m.ready, info, failing)
-	return httpserve.Listen(ctx, m.failures.log, httpserve.InternalPort(m.cfg.InternalListen, monitoring))
+	return httpserve.Listen(ctx, m.failures.Logger, httpserve.InternalPort(m.cfg.InternalListen, monitoring))
 }

@@ -6,6 +6,7 @@ import (
 	"time"
 
 	"github.com/moqmesh/moqmesh/control/heartbeat"
+	"github.com/moqmesh/moqmesh/internal/tasklog"
 )
 
 func TestOrdersToClose(t *testing.T) {
@@ -85,8 +86,8 @@ func TestOrdersOfTwoStores(t *testing.T) {
 
 func TestBackoff(t *testing.T) {
 	for failures := range 100 {
-		limit := min(period/2<<min(max(failures-1, 0), 10), longestWait)
-		if w := retryAfter(failures); w < limit/2 || w > limit {
+		limit := min(period/2<<min(max(failures-1, 0), 10), tasklog.LongestWait)
+		if w := tasklog.RetryAfter(failures); w < limit/2 || w > limit {
 			t.Errorf("after %d failures: %v, want half of %v to all", failures, w, limit)
 		}
 	}

@@ -26,14 +26,11 @@ func (p *scopePoller) run(ctx context.Context) error {
 		if ctx.Err() != nil {
 			return context.Cause(ctx)
 		}
-		p.apply.failures.note(noScopeFile, p.apply.scopeFile, err)
+		p.apply.failures.Note(noScopeFile, p.apply.scopeFile.Path, err)
 		if err == nil && newest.Rev != file.want.Rev {
 			file.want = newest
 		}
-		if err = p.apply.keepScopes(file); err == nil {
-			file.written = file.want.Rev
-		}
-		p.apply.failures.note("scope file not written", p.apply.scopeFile, err)
+		p.apply.failures.Note("scope file not written", p.apply.scopeFile.Path, p.apply.keepScopes(file))
 		if err := timing.Sleep(ctx, period); err != nil {
 			return err
 		}

@@ -6,32 +6,30 @@ import (
 	"errors"
 	"fmt"
 	"net/http"
-	"time"
 
 	"github.com/moqmesh/moqmesh/internal/controlapi"
+	"github.com/moqmesh/moqmesh/internal/usage/usageupload"
 )
-
-// usageTime limits one report.
-const usageTime = 30 * time.Second
 
 // uploader sends reports of usage to one of the APIs, which share their store.
 type uploader struct {
 	relayID string
 	node    string // in the fleet file; "" = none, or the same as relayID
+	path    string
 	to      []*controlapi.Client
 	next    int // index in to of the API to try first
 }
 
-func newUploader(cfg Config, to []*controlapi.Client) uploader {
-	u := uploader{relayID: cfg.RelayID, to: to}
+func newUploader(cfg Config, to []*controlapi.Client, path string) *uploader {
+	u := &uploader{relayID: cfg.RelayID, path: path, to: to}
 	if cfg.Node != cfg.RelayID {
 		u.node = cfg.Node
 	}
 	return u
 }
 
-// post sends a list of records. It tries one API after the other, starting with the last that responded.
-func (u *uploader) post(ctx context.Context, path string, records any) error {
+// send uploads a list of records. It tries one API after the other, starting with the last that responded.
+func (u *uploader) send(ctx context.Context, records any) error {
 	body, err := json.Marshal(struct {
 		Node      string `json:"node"`
 		FleetNode string `json:"fleet_node,omitempty"`
@@ -42,7 +40,7 @@ func (u *uploader) post(ctx context.Context, path string, records any) error {
 	}
 	for range u.to {
 		to := u.to[u.next]
-		_, postErr := to.Post(ctx, path, body, usageTime)
+		_, postErr := to.Post(ctx, u.path, body, usageupload.Timeout)
 		if postErr == nil {
 			return nil
 		}

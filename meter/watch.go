@@ -10,6 +10,7 @@ import (
 	"time"
 
 	"github.com/moqmesh/moqmesh/internal/proc"
+	"github.com/moqmesh/moqmesh/internal/tasklog"
 	"github.com/moqmesh/moqmesh/relay/admin"
 )
 
@@ -21,7 +22,7 @@ type watcher struct {
 	relay    *admin.Client
 	pidFile  string // "" = report the host
 	gauge    gauge
-	failures *failureLog
+	failures *tasklog.Log
 
 	newest atomic.Pointer[observation]
 	seen   chan struct{} // closed when there is an observation
@@ -65,12 +66,12 @@ func (w *watcher) look(ctx context.Context) observation {
 	}
 	if w.pidFile != "" {
 		p, err := readProcess(w.pidFile)
-		w.failures.note("process of the relay unknown", w.pidFile, err)
+		w.failures.Note("process of the relay unknown", w.pidFile, err)
 		if err == nil {
 			r.process = &p
 		}
 	}
-	w.failures.note("relay does not answer", w.relay.URL, r.err)
+	w.failures.Note("relay does not answer", w.relay.URL, r.err)
 	return w.gauge.take(r)
 }
 

@@ -1,4 +1,4 @@
-package meter
+package usageupload
 
 import (
 	"context"
@@ -11,15 +11,16 @@ import (
 
 	"github.com/moqmesh/moqmesh/internal/controlapi"
 	"github.com/moqmesh/moqmesh/internal/fsutil"
+	"github.com/moqmesh/moqmesh/internal/tasklog"
 	"github.com/moqmesh/moqmesh/internal/timing"
 )
 
-// reporter uploads the session log: each record at least once, to one of the APIs, which share their store.
+// reporter uploads the session log: each record at least once.
 type reporter struct {
-	uploader
+	send       Send
 	tail       tail
 	offsetFile string
-	failures   *failureLog
+	failures   *tasklog.Log
 	log        *slog.Logger
 
 	at     position
@@ -27,8 +28,8 @@ type reporter struct {
 	failed int // consecutive failures
 }
 
-// flushTimeout limits the last upload of an agent that stops.
-const flushTimeout = 3 * time.Second
+// FlushTimeout limits the last upload of a program that stops.
+const FlushTimeout = 3 * time.Second
 
 // run uploads records until ctx ends, and then those that are left.
 func (r *reporter) run(ctx context.Context) error {
@@ -41,9 +42,9 @@ func (r *reporter) run(ctx context.Context) error {
 		if ctx.Err() != nil {
 			return context.Cause(ctx)
 		}
-		r.failures.note(noUpload, r.tail.name, err)
+		r.failures.Note(NotUploaded, r.tail.name, err)
 		if r.failed++; err != nil {
-			wait = retryAfter(r.failed)
+			wait = tasklog.RetryAfter(r.failed)
 		} else {
 			r.failed = 0
 		}
@@ -53,9 +54,9 @@ func (r *reporter) run(ctx context.Context) error {
 	}
 }
 
-// flush uploads the rest of the log, which in a container may not outlive the agent.
+// flush uploads the rest of the log, which in a container may not outlive the program.
 func (r *reporter) flush(ctx context.Context) {
-	ctx, cancel := context.WithTimeout(context.WithoutCancel(ctx), flushTimeout)
+	ctx, cancel := context.WithTimeout(context.WithoutCancel(ctx), FlushTimeout)
 	defer cancel()
 	for more := true; more; {
 		var err error
@@ -68,7 +69,7 @@ func (r *reporter) flush(ctx context.Context) {
 
 // recall loads the position of an earlier process. Without one it starts with the oldest record.
 func (r *reporter) recall() {
-	r.limit = maxRecords
+	r.limit = MaxRecords
 	text, err := os.ReadFile(r.offsetFile)
 	if err != nil || json.Unmarshal(text, &r.at) != nil {
 		r.at = position{}
@@ -88,10 +89,10 @@ func (r *reporter) round(ctx context.Context) (more bool, err error) {
 		r.log.Warn("skipped invalid lines of the session log", "source", r.tail.name, "skipped", b.skipped)
 	}
 	if len(b.records) > 0 {
-		if err := r.post(ctx, "/v1/usage", b.records); err != nil {
+		if err := r.send(ctx, b.records); err != nil {
 			return r.refused(b, err)
 		}
-		r.limit = min(2*r.limit, maxRecords)
+		r.limit = min(2*r.limit, MaxRecords)
 	}
 	return len(b.records) > 0, r.advance(b.to)
 }
@@ -122,6 +123,6 @@ func (r *reporter) advance(to position) error {
 	if err == nil {
 		err = fsutil.WriteFile(r.offsetFile, text, fsutil.Options{Mode: 0o600, Preserve: true})
 	}
-	r.failures.note("offset not written", r.offsetFile, err)
+	r.failures.Note("offset not written", r.offsetFile, err)
 	return nil
 }

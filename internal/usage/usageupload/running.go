@@ -1,4 +1,4 @@
-package meter
+package usageupload
 
 import (
 	"context"
@@ -11,13 +11,14 @@ import (
 	"time"
 
 	"github.com/moqmesh/moqmesh/internal/controlapi"
+	"github.com/moqmesh/moqmesh/internal/tasklog"
 	"github.com/moqmesh/moqmesh/internal/timing"
 	"github.com/moqmesh/moqmesh/internal/usage/usagewire"
 	"github.com/moqmesh/moqmesh/relay/sessionlog"
 )
 
 const (
-	// runningPeriod is how often the agent looks whether the relay has listed its open sessions again.
+	// runningPeriod is how often the list of open sessions is checked for a new version.
 	runningPeriod = 500 * time.Millisecond
 	// maxRunningBody is the size at which a report of open sessions is split; the API takes 8 MiB.
 	maxRunningBody = 4 << 20
@@ -28,12 +29,12 @@ const (
 // errNoRunningMeter is the answer of an API that is older than the running meter.
 var errNoRunningMeter = errors.New("the API is too old to take them; sessions are billed when they end")
 
-// runningReporter uploads the relay's list of open sessions and links. The figures are totals, so a report that is lost
+// runningReporter uploads the list of open sessions and links. The figures are totals, so a report that is lost
 // or repeated does no harm, and nothing has to be remembered on disk.
 type runningReporter struct {
-	uploader
+	send     Send
 	log      string // name of the session log
-	failures *failureLog
+	failures *tasklog.Log
 
 	small  bool                 // reports are split at smallRunningBody
 	file   fs.FileInfo          // the version that was uploaded last
@@ -47,10 +48,10 @@ func (r *runningReporter) run(ctx context.Context) error {
 		if ctx.Err() != nil {
 			return context.Cause(ctx)
 		}
-		r.failures.note("open sessions not uploaded", sessionlog.OpenFile(r.log), err)
+		r.failures.Note("open sessions not uploaded", sessionlog.OpenFile(r.log), err)
 		wait := runningPeriod
 		if failed++; err != nil {
-			wait = retryAfter(failed)
+			wait = tasklog.RetryAfter(failed)
 		} else {
 			failed = 0
 		}
@@ -102,7 +103,7 @@ func (r *runningReporter) upload(ctx context.Context, records []sessionlog.Recor
 		if size < limit && i < len(records)-1 || size == 0 {
 			continue
 		}
-		err := r.post(ctx, "/v1/usage/running", batch)
+		err := r.send(ctx, batch)
 		if refusal, ok := errors.AsType[controlapi.Problem](err); ok {
 			if refusal.Status == http.StatusNotFound {
 				return errNoRunningMeter

@@ -1,4 +1,4 @@
-package meter
+package usageupload
 
 import (
 	"bytes"
@@ -24,7 +24,7 @@ type batch struct {
 
 // Limits of a batch; its JSON is below 1 MiB.
 const (
-	maxRecords = 1000
+	MaxRecords = 1000
 	maxRead    = 512 << 10 // bytes
 )
 
