@@ -276,9 +276,9 @@ func TestLimitsFromTheControlAPI(t *testing.T) {
 		relay := c.Connect
 		api := httptest.NewServer(http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
 			var answer any = apitypes.PublisherAnswerBody{URL: relay + "/noisy", Broadcast: strings.TrimPrefix(r.Header.Get("Authorization"), "Bearer sk_")}
-			if strings.HasSuffix(r.URL.Path, "/report") {
+			if r.URL.Path == apitypes.PollPath {
 				reports.Add(1)
-				answer = apitypes.ServiceOrders{Sending: &apitypes.SendingRules{Accounts: map[string]apitypes.SendLimits{"noisy": {Broadcasts: new(limit.Load())}}}}
+				answer = apitypes.ServiceState{Rev: "1", Limits: &apitypes.AccountLimits{Sending: map[string]apitypes.SendLimits{"noisy": {Broadcasts: new(limit.Load())}}}}
 			}
 			_ = json.NewEncoder(w).Encode(answer)
 		}))

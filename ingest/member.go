@@ -8,23 +8,23 @@ import (
 	"golang.org/x/sync/errgroup"
 
 	"github.com/moqmesh/moqmesh/internal/controlapi/apitypes"
-	"github.com/moqmesh/moqmesh/internal/service/member"
+	"github.com/moqmesh/moqmesh/internal/service/apilink"
 	"github.com/moqmesh/moqmesh/internal/service/member/memberconf"
 )
 
 func (c Config) memberAPI() memberconf.API { return memberconf.API{URL: c.API, KeyFile: c.APIKeyFile} }
 
-// join reports to the control API in g until ctx ends, if the ingest is a member of a fleet.
+// join reports to the control API in g until ctx ends, if the ingest has a member.id.
 func (s *Server) join(ctx context.Context, g *errgroup.Group) error {
-	m, err := member.New(ctx, s.cfg.Member, member.Service{
+	link, err := apilink.New(s.cfg.Member, apilink.Service{
 		Kind: apitypes.IngestService, API: s.cfg.memberAPI(), Transport: s.api, Log: s.log,
-		Ready: func() error { return s.ready(ctx) }, Describe: s.describe, Obey: s.obey,
+		Ready: func() error { return s.ready(ctx) }, Describe: s.describe, Apply: s.apply,
 	})
-	if m == nil || err != nil {
+	if link == nil || err != nil {
 		return err
 	}
 	g.Go(func() error {
-		leave := m.Start(ctx)
+		leave := link.Start(ctx)
 		<-ctx.Done()
 		leave()
 		return nil
@@ -37,10 +37,8 @@ func (s *Server) describe(r *apitypes.ServiceReport) {
 	s.reportBitrates(r)
 }
 
-func (s *Server) obey(orders apitypes.ServiceOrders) {
-	if orders.Sending != nil {
-		s.room.setRules(orders.Sending.Accounts)
-	}
+func (s *Server) apply(state apitypes.ServiceState) {
+	s.room.setRules(state.Limits.Sending)
 }
 
 // reportBitrates adds what the encoders send. Relays cannot tell, since they pull only what somebody watches.

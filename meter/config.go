@@ -2,11 +2,11 @@ package meter
 
 import (
 	"cmp"
-	"net"
 	"net/url"
 	"regexp"
 
 	"github.com/moqmesh/moqmesh/internal/config"
+	"github.com/moqmesh/moqmesh/internal/controlapi"
 	"github.com/moqmesh/moqmesh/internal/logging"
 	"github.com/moqmesh/moqmesh/internal/text"
 	"github.com/moqmesh/moqmesh/internal/usage/usageupload"
@@ -82,11 +82,7 @@ func (c Config) Validate() config.Problems {
 // InClear returns the APIs to which the key would be sent unencrypted over a network.
 func (c Config) InClear() (urls []string) {
 	for _, a := range c.API {
-		u, err := url.Parse(a)
-		if err != nil || u.Scheme != "http" {
-			continue
-		}
-		if ip := net.ParseIP(u.Hostname()); u.Hostname() != "localhost" && (ip == nil || !ip.IsLoopback()) {
+		if u, err := url.Parse(a); err == nil && controlapi.InClear(u) {
 			urls = append(urls, a)
 		}
 	}

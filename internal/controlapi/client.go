@@ -10,6 +10,7 @@ import (
 	"errors"
 	"fmt"
 	"io"
+	"net"
 	"net/http"
 	"net/url"
 	"strings"
@@ -64,6 +65,27 @@ func (a *Client) Post(ctx context.Context, path string, body []byte, timeout tim
 		return nil, fmt.Errorf("status %d: %w", status, err)
 	}
 	return doc, err
+}
+
+// PostJSON is Post with the encoding of the body and the decoding of the answer.
+func (a *Client) PostJSON(ctx context.Context, path string, sent, answer any, timeout time.Duration) error {
+	body, err := json.Marshal(sent)
+	if err != nil {
+		return err
+	}
+	doc, err := a.Post(ctx, path, body, timeout)
+	if err != nil {
+		return err
+	}
+	if err := json.Unmarshal(doc, answer); err != nil {
+		return fmt.Errorf("read the answer of %s: %w", a.Base.Host, err)
+	}
+	return nil
+}
+
+// InClear reports whether a key for the API at a URL would be sent unencrypted over a network.
+func InClear(api *url.URL) bool {
+	return api.Scheme == "http" && api.Hostname() != "localhost" && !net.ParseIP(api.Hostname()).IsLoopback()
 }
 
 // request is one call.

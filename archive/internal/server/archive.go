@@ -18,10 +18,10 @@ import (
 	"github.com/moqmesh/moqmesh/archive/internal/replays"
 	"github.com/moqmesh/moqmesh/archive/internal/store"
 	"github.com/moqmesh/moqmesh/internal/proc"
+	"github.com/moqmesh/moqmesh/internal/service/apilink"
 	"github.com/moqmesh/moqmesh/internal/service/expiry"
 	"github.com/moqmesh/moqmesh/internal/service/httpgate"
 	"github.com/moqmesh/moqmesh/internal/service/httpserve"
-	"github.com/moqmesh/moqmesh/internal/service/member"
 	"github.com/moqmesh/moqmesh/internal/service/relaylink"
 	"github.com/moqmesh/moqmesh/internal/service/servertls"
 	"github.com/moqmesh/moqmesh/internal/share/quota"
@@ -43,7 +43,7 @@ type Server struct {
 	newsc     chan *store.Run // see tell
 	link      link
 	gate      *httpgate.Gate
-	member    *member.Member
+	api       *apilink.Link
 	store     *store.Store
 	recorder  *recorder.Recorder
 	replays   *replays.Publisher
@@ -140,7 +140,7 @@ func newServer(ctx context.Context, cfg conf.Config, l link, origin *moq.Origin,
 	if s.gate, err = httpgate.New(ctx, cfg.Auth.Managed(cfg.Member.Enabled()), cfg.SessionLog, log); err != nil {
 		return nil, err
 	}
-	if s.member, err = member.New(ctx, cfg.Member, s.asMember(cfg)); err != nil {
+	if s.api, err = apilink.New(cfg.Member, s.asService(cfg)); err != nil {
 		return nil, err
 	}
 	return s, nil
@@ -201,12 +201,12 @@ func (s *Server) Run(ctx context.Context) error {
 	// Sessions, uploads and the session log outlast those who need them.
 	lasting, stop := context.WithCancel(context.WithoutCancel(ctx))
 	var support, work sync.WaitGroup
-	leave := s.member.Start(ctx)
+	leave := s.api.Start(ctx)
 	support.Go(func() { s.link.Run(lasting) })
 	support.Go(func() { s.store.Upload(lasting) })
 	support.Go(func() { s.gate.Run(lasting) })
 	work.Go(func() { s.pusher.Run(ctx) })
-	s.followAPI(ctx, &work)
+	s.awaitAPI()
 	s.serving.Store(true)
 	work.Go(func() { s.recorder.Run(ctx) })
 	work.Go(func() { s.replays.Run(ctx) })

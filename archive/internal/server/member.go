@@ -8,25 +8,60 @@ import (
 	"github.com/moqmesh/moqmesh/archive/internal/conf"
 	"github.com/moqmesh/moqmesh/internal/controlapi/apitypes"
 	"github.com/moqmesh/moqmesh/internal/controlapi/tokenid"
-	"github.com/moqmesh/moqmesh/internal/service/member"
+	"github.com/moqmesh/moqmesh/internal/service/apilink"
 	"github.com/moqmesh/moqmesh/internal/service/member/memberconf"
 	"github.com/moqmesh/moqmesh/internal/share"
 	"github.com/moqmesh/moqmesh/internal/usage"
 	"github.com/moqmesh/moqmesh/internal/usage/usagerecord"
 )
 
-// asMember describes the archive as a member of a fleet.
-func (s *Server) asMember(cfg conf.Config) member.Service {
+const (
+	// askEvery is how often the control API is asked. Publishers keep more than that, so a stream that is told to be recorded
+	// just before it begins loses nothing.
+	askEvery = time.Second
+	// startWait is how long a start waits for the rules and deletions of the time that the archive was down.
+	startWait = 5 * time.Second
+)
+
+// asService describes the archive to its link with the control API.
+func (s *Server) asService(cfg conf.Config) apilink.Service {
 	var disk diskWatch
 	ready := func() error { return cmp.Or(s.ready(), disk.check(time.Now(), s.store.Counters.WriteErrors.Load())) }
-	return member.Service{
+	return apilink.Service{
 		Kind: apitypes.ArchiveService, API: memberconf.API(cfg.API), ScopeFile: cfg.Auth.ScopeFile, SessionLog: cfg.SessionLog.File,
 		Ready: ready, Sent: s.gate.Sent, Log: s.log,
-		Obey: func(orders apitypes.ServiceOrders) { s.gate.SetExhausted(orders.Exhausted) },
+		Period: askEvery, Apply: s.apply, Inventory: (&reporter{Server: s}).report, Failures: &s.counts.apiFailures,
+		HasAccounts: func() bool { return s.rules.Load().hasAccounts() },
 		Describe: func(r *apitypes.ServiceReport) {
 			r.Archive, r.ScopeRev, r.RulesRev = s.store.ID(), s.gate.ScopeRev(), new(s.applied.Load())
 			r.Shortages = s.shortages.Recent(time.Now())
 		},
+	}
+}
+
+func (s *Server) apply(state apitypes.ServiceState) {
+	s.gate.SetExhausted(state.Limits.Exhausted)
+	doc := state.Recording
+	if doc == nil || doc.Owners == nil {
+		return
+	}
+	if known := s.rules.Load(); known == nil || known.Rev != doc.Rev || known.Received.IsZero() {
+		s.useRules(known.next(time.Now(), *doc))
+	}
+	s.applied.Store(doc.Owners.Rev)
+}
+
+// awaitAPI returns after the first exchange with the control API, or startWait.
+func (s *Server) awaitAPI() {
+	if s.api == nil {
+		if s.settings.Load().Auth.ScopeFile != "" {
+			s.log.Warn("recordings are not tied to their streams: those of nested and deleted streams can be open to others", "cure", "set api.url")
+		}
+		return
+	}
+	select {
+	case <-s.api.Started():
+	case <-time.After(startWait):
 	}
 }
 

@@ -3,19 +3,20 @@ package server
 import (
 	"context"
 	"errors"
-	"net/http"
 	"os"
 	"time"
 
 	"github.com/moqmesh/moqmesh/archive/internal/inventory"
 	"github.com/moqmesh/moqmesh/archive/internal/store"
-	"github.com/moqmesh/moqmesh/internal/controlapi"
 	"github.com/moqmesh/moqmesh/internal/controlapi/apitypes"
+	"github.com/moqmesh/moqmesh/internal/service/apilink"
 )
 
 const (
 	// scanEvery is how often the control API learns the sizes of all runs.
 	scanEvery = 30 * time.Second
+	// idleEvery is how often a report without news is sent, by which the API knows that the live runs go on.
+	idleEvery = 10 * time.Second
 	// maxNews bounds the runs that wait for the next report. The next scan finds any others.
 	maxNews = 4096
 )
@@ -25,6 +26,9 @@ type reporter struct {
 	*Server
 	epoch   *inventory.Epoch // nil = none has begun
 	scanned time.Time
+
+	quietUntil time.Time // until when only news is reported; zero = the last exchange has left something to do
+	quietAt    uint64    // the revision of the owners in that exchange; each order to delete recordings raises it
 }
 
 // tell has the next report name a run that has begun or was deleted.
@@ -36,10 +40,7 @@ func (s *Server) tell(run *store.Run) {
 }
 
 // report exchanges reports and orders until the API knows of all runs.
-func (r *reporter) report(ctx context.Context, api *controlapi.Client) error {
-	if known := r.rules.Load(); known == nil || known.Owners == nil { // an API of 0.3.0 takes none
-		return nil
-	}
+func (r *reporter) report(ctx context.Context, send apilink.SendInventory) error {
 	if r.epoch == nil {
 		r.epoch, r.scanned = inventory.Begin(r.store.All()), time.Now()
 	}
@@ -51,19 +52,23 @@ func (r *reporter) report(ctx context.Context, api *controlapi.Client) error {
 		r.scanned = time.Now()
 	}
 	for first := true; first || r.epoch != nil && r.epoch.Behind(); first = false {
-		if err := r.exchange(ctx, api); err != nil {
+		if err := r.exchange(ctx, send); err != nil {
 			return err
 		}
 	}
 	return nil
 }
 
-func (r *reporter) exchange(ctx context.Context, api *controlapi.Client) error {
+func (r *reporter) exchange(ctx context.Context, send apilink.SendInventory) error {
 	report := r.epoch.Report()
-	report.Host, _ = os.Hostname() // it is optional
 	report.Now, report.Applied = time.Now(), r.applied.Load()
-	var orders apitypes.ArchiveOrders
-	if _, err := api.Change(ctx, http.MethodPost, "/v1/archives/"+r.store.ID()+"/report", report, &orders); err != nil {
+	if !r.epoch.Behind() && report.Applied == r.quietAt && report.Now.Before(r.quietUntil) {
+		return nil
+	}
+	r.quietUntil = time.Time{}
+	report.Host, _ = os.Hostname() // it is optional
+	orders, err := send(ctx, apitypes.Inventory{Archive: r.store.ID(), Report: report})
+	if err != nil {
 		return err
 	}
 	if orders.Seq == 0 {
@@ -71,7 +76,10 @@ func (r *reporter) exchange(ctx context.Context, api *controlapi.Client) error {
 		return nil
 	}
 	r.epoch.Acknowledged(report, orders)
-	err := r.obey(ctx, orders.Delete)
+	if len(orders.Delete) == 0 {
+		r.quietUntil, r.quietAt = report.Now.Add(idleEvery), report.Applied
+	}
+	err = r.obey(ctx, orders.Delete)
 	r.confirm(orders.Owners)
 	return err
 }

@@ -121,6 +121,19 @@ func (r *rules) limits(account string, usual store.Limits) store.Limits {
 	return usual
 }
 
+// hasAccounts reports whether the rules say anything about an account.
+func (r *rules) hasAccounts() bool { return r != nil && len(r.streams)+len(r.Accounts) > 0 }
+
+// useRules applies new rules, and saves them for the next process.
+func (s *Server) useRules(r *rules) {
+	s.rules.Store(r)
+	s.rulesChanged()
+	s.reviewReplays()
+	if doc, err := json.Marshal(r); err == nil {
+		_ = s.store.SaveRules(doc) // the store logs its errors
+	}
+}
+
 // loadRules begins with the rules of the last process, so that a restart records while the API is down.
 func (s *Server) loadRules(api conf.API) error {
 	if api.URL == "" {

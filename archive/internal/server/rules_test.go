@@ -154,7 +154,7 @@ func TestAccountsShareTheRecorder(t *testing.T) {
 			t.Errorf("%d are recorded and %d refused, want 6 and 3", recording, refused)
 		}
 		var report apitypes.ServiceReport
-		r.asMember(*r.settings.Load()).Describe(&report)
+		r.asService(*r.settings.Load()).Describe(&report)
 		if want := []apitypes.Shortage{{Resource: "broadcasts", Scope: "greedy"}}; !slices.Equal(report.Shortages, want) {
 			t.Errorf("it reports the shortages %v, want %v", report.Shortages, want)
 		}

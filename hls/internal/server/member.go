@@ -14,17 +14,17 @@ import (
 	"github.com/moqmesh/moqmesh/internal/controlapi/apitypes"
 	"github.com/moqmesh/moqmesh/internal/controlapi/tokenid"
 	"github.com/moqmesh/moqmesh/internal/forwarded"
+	"github.com/moqmesh/moqmesh/internal/service/apilink"
 	"github.com/moqmesh/moqmesh/internal/service/httpgate"
-	"github.com/moqmesh/moqmesh/internal/service/member"
 	"github.com/moqmesh/moqmesh/internal/share"
 	"github.com/moqmesh/moqmesh/relay/auth"
 )
 
-// asMember describes the service as a member of a fleet.
-func (s *Service) asMember() member.Service {
-	return member.Service{
+// asService describes the service to its link with the control API.
+func (s *Service) asService() apilink.Service {
+	return apilink.Service{
 		Kind: apitypes.HLSService, API: s.cfg.API, ScopeFile: s.cfg.Auth.ScopeFile, SessionLog: s.cfg.SessionLog.File,
-		Ready: s.readiness, Describe: s.describe, Obey: s.obey, Sent: s.gate.Sent, Log: s.host.Log,
+		Ready: s.readiness, Describe: s.describe, Apply: s.apply, Sent: s.gate.Sent, Log: s.host.Log,
 	}
 }
 
@@ -37,10 +37,12 @@ func (s *Service) describe(r *apitypes.ServiceReport) {
 	s.audience.Describe(time.Now(), r)
 }
 
-func (s *Service) obey(orders apitypes.ServiceOrders) {
-	s.gate.SetExhausted(orders.Exhausted)
-	if orders.Public != nil {
-		s.audience.Follow(time.Now(), *orders.Public)
+func (s *Service) apply(state apitypes.ServiceState) {
+	s.gate.SetExhausted(state.Limits.Exhausted)
+	if state.Public != nil {
+		rules := *state.Public
+		rules.Full = state.Limits.Full
+		s.audience.Follow(time.Now(), rules)
 	}
 }
 

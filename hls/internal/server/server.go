@@ -12,9 +12,9 @@ import (
 	"github.com/moqmesh/moqmesh/internal/config"
 	"github.com/moqmesh/moqmesh/internal/forwarded"
 	"github.com/moqmesh/moqmesh/internal/proc"
+	"github.com/moqmesh/moqmesh/internal/service/apilink"
 	"github.com/moqmesh/moqmesh/internal/service/expiry"
 	"github.com/moqmesh/moqmesh/internal/service/httpserve"
-	"github.com/moqmesh/moqmesh/internal/service/member"
 	"github.com/moqmesh/moqmesh/internal/service/relaylink"
 	"github.com/moqmesh/moqmesh/internal/service/servertls"
 )
@@ -34,7 +34,7 @@ type Server struct {
 	log     *slog.Logger
 	link    *relaylink.Link
 	service *Service
-	member  *member.Member
+	api     *apilink.Link
 	certs   servertls.Certificates
 	ports   httpserve.Group
 }
@@ -60,7 +60,7 @@ func New(ctx context.Context, cfg Config, log *slog.Logger) (*Server, error) {
 	if s.certs, err = cfg.serverTLS().Open(ctx, log); err != nil {
 		return nil, err
 	}
-	if s.member, err = member.New(ctx, cfg.Member, s.service.asMember()); err != nil {
+	if s.api, err = apilink.New(cfg.Member, s.service.asService()); err != nil {
 		return nil, err
 	}
 	ready := func(context.Context) error { return s.service.readiness() }
@@ -89,7 +89,7 @@ func (s *Server) expiry() expiry.Watch {
 
 // Run serves until ctx ends or a listener fails.
 func (s *Server) Run(ctx context.Context) error {
-	leave := s.member.Start(ctx)
+	leave := s.api.Start(ctx)
 	defer leave()
 	var working sync.WaitGroup
 	defer working.Wait()

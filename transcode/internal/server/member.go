@@ -7,17 +7,17 @@ import (
 
 	"github.com/moqmesh/moqmesh/internal/controlapi/apitypes"
 	"github.com/moqmesh/moqmesh/internal/controlapi/tokenid"
-	"github.com/moqmesh/moqmesh/internal/service/member"
+	"github.com/moqmesh/moqmesh/internal/service/apilink"
 	"github.com/moqmesh/moqmesh/internal/share"
 	"github.com/moqmesh/moqmesh/internal/usage"
 	"github.com/moqmesh/moqmesh/internal/usage/usagerecord"
 )
 
-// asMember describes the transcoder as a member of a fleet.
-func (s *Server) asMember(log *slog.Logger) member.Service {
-	return member.Service{
+// asService describes the transcoder to its link with the control API.
+func (s *Server) asService(log *slog.Logger) apilink.Service {
+	return apilink.Service{
 		Kind: apitypes.TranscodeService, API: s.cfg.API, SessionLog: s.cfg.SessionLog.File,
-		Ready: s.ready, Describe: s.describe, Obey: s.obey, Log: log,
+		Ready: s.ready, Describe: s.describe, Apply: s.apply, Log: log,
 	}
 }
 
@@ -36,9 +36,8 @@ func (s *Server) describe(r *apitypes.ServiceReport) {
 	}
 }
 
-func (s *Server) obey(orders apitypes.ServiceOrders) {
-	if orders.Transcode != nil {
-		s.rules.Store(orders.Transcode)
+func (s *Server) apply(state apitypes.ServiceState) {
+	if s.rules.Swap(state.Transcode) != state.Transcode {
 		s.worker.Review()
 		s.thumbnails.Review()
 	}

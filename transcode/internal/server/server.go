@@ -10,10 +10,10 @@ import (
 
 	"github.com/moqmesh/moqmesh/internal/controlapi/apitypes"
 	"github.com/moqmesh/moqmesh/internal/proc"
+	"github.com/moqmesh/moqmesh/internal/service/apilink"
 	"github.com/moqmesh/moqmesh/internal/service/expiry"
 	"github.com/moqmesh/moqmesh/internal/service/httpgate"
 	"github.com/moqmesh/moqmesh/internal/service/httpserve"
-	"github.com/moqmesh/moqmesh/internal/service/member"
 	"github.com/moqmesh/moqmesh/internal/service/relaylink"
 	"github.com/moqmesh/moqmesh/internal/share/quota"
 	"github.com/moqmesh/moqmesh/token"
@@ -33,7 +33,7 @@ type Server struct {
 	usage      *httpgate.Gate
 	worker     *worker.Worker
 	thumbnails *thumbnails.Publisher
-	member     *member.Member
+	api        *apilink.Link
 	expiry     expiry.Watch
 	memory     int64 // bytes for all ffmpeg processes
 	shortages  quota.Shortages
@@ -71,7 +71,7 @@ func New(ctx context.Context, cfg Config, log *slog.Logger) (_ *Server, err erro
 		Memory: s.memory, Linger: cfg.Linger, Select: s.selects, Meter: s.meter, Shortages: &s.shortages, Log: log,
 	})
 	s.thumbnails = s.newThumbnails(program.Program, log)
-	if s.member, err = member.New(ctx, cfg.Member, s.asMember(log)); err != nil {
+	if s.api, err = apilink.New(cfg.Member, s.asService(log)); err != nil {
 		return nil, err
 	}
 	log.Info("transcoder started", "limit", cfg.Limits.pixelRate(), "bytes", s.memory, "cost", cfg.Cost)
@@ -83,7 +83,7 @@ func New(ctx context.Context, cfg Config, log *slog.Logger) (_ *Server, err erro
 
 // Run works until ctx ends or the listener fails.
 func (s *Server) Run(ctx context.Context) error {
-	defer s.member.Start(ctx)()
+	defer s.api.Start(ctx)()
 	var background sync.WaitGroup
 	defer background.Wait()
 	lasting, stop := context.WithCancel(context.WithoutCancel(ctx))

@@ -2,6 +2,7 @@
 package memberconf
 
 import (
+	"bytes"
 	"regexp"
 	"slices"
 	"strings"
@@ -67,5 +68,5 @@ func (a API) Key() (string, error) {
 	if err != nil {
 		return "", err
 	}
-	return admin.ParseKey(content)
+	return admin.ParseKey(bytes.TrimSpace(content))
 }
