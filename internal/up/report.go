@@ -91,7 +91,7 @@ func (m *machine) reportAsMember(ctx context.Context, report condition.Report) e
 	if !m.running.Load() {
 		return errors.New("the relay has not joined yet")
 	}
-	api, err := m.memberAPI()
+	api, err := m.memberAPI(m.current().member.API)
 	if err != nil {
 		return err
 	}
