@@ -95,8 +95,6 @@ func (m *machine) reportAsMember(ctx context.Context, report condition.Report) e
 	if err != nil {
 		return err
 	}
-	ctx, cancel := context.WithTimeout(ctx, callTimeout)
-	defer cancel()
-	_, err = api.CheckIn(ctx, apitypes.CheckIn{Front: &report})
+	_, err = checkIn(ctx, api, apitypes.CheckIn{Front: &report})
 	return err
 }
