@@ -40,6 +40,7 @@ const (
 	PartHung              Code = "part.hung"               // the part, such as "ingest"
 	PartExiting           Code = "part.exiting"            // the part, such as "ingest"
 	ChannelUnusable       Code = "channel.unusable"        // the name of the channel
+	ServersOutOfStep      Code = "servers.out_of_step"     // none
 	SettingsRefused       Code = "settings.refused"        // none
 )
 
@@ -184,6 +185,11 @@ var Kinds = []Kind{
 		Code: ChannelUnusable, Severity: Warning,
 		Summary: "a channel for alerts cannot be used",
 		Advice:  "Correct its file or that file's permissions, reload, and run moqmesh fleet alert test.",
+	},
+	{
+		Code: ServersOutOfStep, Severity: Warning,
+		Summary: "the servers do not agree on their settings or keys",
+		Advice:  "Give all servers the same up.toml, and reload each. If the detail names another cause, remove that.",
 	},
 	{
 		Code: SettingsRefused, Severity: Warning,

@@ -6,6 +6,7 @@ import (
 	"io/fs"
 	"net/http"
 	"net/url"
+	"reflect"
 	"strings"
 
 	"github.com/moqmesh/moqmesh/internal/controlapi"
@@ -17,6 +18,7 @@ import (
 // here. A member that has joined through another address stays there until the public URL changes.
 func (m *machine) updatedMember(ctx context.Context, member state.Member, got apitypes.Membership) state.Member {
 	member.ID, member.Region, member.URL, member.NodeToken = got.ID, got.Region, got.URL, got.NodeToken
+	member.Instances = got.Instances
 	public := withSlash(got.API)
 	switch {
 	case got.API == "" || public == member.PublicAPI:
@@ -48,7 +50,7 @@ func checkIn(ctx context.Context, api *controlapi.Client, report apitypes.CheckI
 func (m *machine) followFleet(ctx context.Context, got apitypes.Membership) error {
 	known := *m.current().member
 	member := m.updatedMember(ctx, known, got)
-	if member == known {
+	if reflect.DeepEqual(member, known) {
 		return nil
 	}
 	changes, err := m.changeLayout(ctx, func(p *layout) error {

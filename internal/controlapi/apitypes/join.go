@@ -50,9 +50,10 @@ type MemberList struct {
 // Membership is what a member is told about itself.
 type Membership struct {
 	Member
-	NodeToken string `json:"node_token" doc:"for GET /v1/cluster/connect"`
-	Pending   bool   `json:"pending,omitempty" doc:"some relays have not been given its key yet"`
-	API       string `json:"api,omitempty" doc:"the setting public_url; a member follows when it changes"`
+	NodeToken string   `json:"node_token" doc:"for GET /v1/cluster/connect"`
+	Pending   bool     `json:"pending,omitempty" doc:"some relays have not been given its key yet"`
+	API       string   `json:"api,omitempty" doc:"the setting public_url; a member follows when it changes"`
+	Instances []string `json:"instances,omitempty" doc:"api_urls of the fleet file, to all of which the member's agent reports"`
 }
 
 // CheckIn is what a member reports about its credentials and its machine.

@@ -40,10 +40,23 @@ type Server struct {
 	Relay   string `json:"relay,omitempty"`   // the URL of its relay; "" = it has not started yet
 	API     string `json:"api,omitempty"`     // the URL of its API
 	Archive string `json:"archive,omitempty"` // the URL of the prefix in the bucket that its archive writes
+	// Settings has a digest of each setting on which the servers must agree, by its key.
+	Settings map[string]string `json:"settings,omitempty"`
 }
 
 // Serves reports whether the server has started, and has not been removed.
 func (s Server) Serves() bool { return s.Relay != "" && !s.Removed }
+
+// ByAge orders servers by when they joined. The first server comes first whatever the clocks said.
+func ByAge(a, b Server) int {
+	rank := func(s Server) int {
+		if s.ID == FirstID {
+			return 0
+		}
+		return 1
+	}
+	return cmp.Or(rank(a)-rank(b), a.Joined.Compare(b.Joined), strings.Compare(a.ID, b.ID))
+}
 
 // Errors that end a server for good.
 var (
@@ -78,7 +91,7 @@ func (e snapshot) servers() (all []Server, err error) {
 		}
 		all = append(all, s)
 	}
-	slices.SortFunc(all, func(a, b Server) int { return cmp.Or(a.Joined.Compare(b.Joined), strings.Compare(a.ID, b.ID)) })
+	slices.SortFunc(all, ByAge)
 	return all, nil
 }
 

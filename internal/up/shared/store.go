@@ -9,8 +9,9 @@ import (
 	"context"
 	"database/sql"
 	"errors"
-	"fmt"
 	"io/fs"
+	"net/netip"
+	"strings"
 	"time"
 
 	"github.com/jackc/pgx/v5"
@@ -48,6 +49,36 @@ func Open(url string) (*Store, error) {
 	return &Store{db}, nil
 }
 
+// OnThisMachine reports whether a postgres:// URL names a Unix socket or a loopback address.
+func OnThisMachine(url string) bool {
+	cfg, err := pgx.ParseConfig(url)
+	if err != nil {
+		return false
+	}
+	addr, _ := netip.ParseAddr(cfg.Host)
+	return strings.HasPrefix(cfg.Host, "/") || strings.EqualFold(cfg.Host, "localhost") || addr.IsLoopback()
+}
+
+// InDatabase reports whether an error is the failure of a statement, which may name the database and its user.
+func InDatabase(err error) bool {
+	_, failed := errors.AsType[callError](err)
+	return failed
+}
+
+// Unreachable reports whether an error means that the database did not answer, or took no connection.
+func Unreachable(err error) bool {
+	_, connecting := errors.AsType[*pgconn.ConnectError](err)
+	_, refused := errors.AsType[*pgconn.PgError](err)
+	return InDatabase(err) && (connecting || !refused)
+}
+
+// callError is the failure of a statement.
+type callError struct{ error }
+
+func (e callError) Error() string { return "PostgreSQL: " + e.error.Error() }
+
+func (e callError) Unwrap() error { return e.error }
+
 // Close closes the connections.
 func (s *Store) Close() error { return s.db.Close() }
 
@@ -64,7 +95,7 @@ func (s *Store) call(ctx context.Context, statement func(context.Context) error)
 		}
 	}
 	if err != nil {
-		return fmt.Errorf("PostgreSQL: %w", err)
+		return callError{err}
 	}
 	return nil
 }

@@ -23,6 +23,8 @@ type View struct {
 	Servers []Server `json:"servers"`
 	// Digests are the SHA-256 of the secrets. They tell a key that was changed on this machine from one that was changed on another.
 	Digests map[string]string `json:"digests"`
+	// Removed is set in the last view of a server that was removed.
+	Removed bool `json:"removed,omitempty"`
 }
 
 // Sync publishes what has changed on a server, and returns the shared state and the secrets that the server has to

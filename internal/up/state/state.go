@@ -11,6 +11,7 @@ import (
 	"path/filepath"
 	"runtime"
 	"strings"
+	"time"
 
 	"github.com/moqmesh/moqmesh/internal/config"
 	"github.com/moqmesh/moqmesh/internal/fsutil"
@@ -34,6 +35,7 @@ const (
 	MemberKey    = "secrets/member.key"
 	ClusterKey   = "secrets/cluster.jwk"
 	PeerCache    = "cache/peers.json"
+	SharedView   = "cache/servers.json"
 	APIAddress   = "run/api.url"
 	PublicKey    = "run/cluster.jwk"
 	ClusterToken = "run/cluster.jwt"
@@ -135,6 +137,18 @@ type Record struct {
 	Stream  Credential `json:"stream,omitzero"`
 	// Member is set on a machine that joins another one's fleet.
 	Member *Member `json:"member,omitempty"`
+	// Server is set on a server, unless it last ran with release 0.4.0.
+	Server *Server `json:"server,omitempty"`
+}
+
+// Server is the identity of a server among those that share a database.
+type Server struct {
+	ID     string    `json:"id,omitempty"`     // "" = it is joining others, which have not answered yet
+	Region string    `json:"region,omitempty"` // the one of its ticket; "" = it began the fleet, and the settings say
+	Joined time.Time `json:"joined,omitzero"`
+	// Fleet and Machine are random names. All servers of a fleet have the same Fleet.
+	Fleet   string `json:"fleet,omitempty"`
+	Machine string `json:"machine"`
 }
 
 // Credential is an account or a stream, with one of its keys.
@@ -153,6 +167,8 @@ type Member struct {
 	NodeToken string `json:"node_token,omitempty"`
 	Removed   bool   `json:"removed,omitempty"`
 	PublicAPI string `json:"public_api,omitempty"` // the public URL that the API has last named
+	// Instances are the URLs of the API's instances, to which the agent reports; nil = it reports to API.
+	Instances []string `json:"instances,omitempty"`
 }
 
 // Load reads the record. That of a new folder is empty.
