@@ -139,8 +139,8 @@ func TestOptionalNameThatIsGone(t *testing.T) {
 	if log := h.log.String(); checks.Load() != 1 || len(h.Certificates()) != 1 || strings.Contains(log, "level=ERROR") || strings.Contains(log, "level=WARN") {
 		t.Errorf("%d checks and %d certificates, want one of each, and no warning", checks.Load(), len(h.Certificates()))
 	}
-	h.held["gone.relay.example"].has(valid(noon.Add(-100*day), 90*day), noon)
+	h.held["gone.relay.example"].has(valid(time.Now().Add(10*time.Minute-90*day), 90*day), noon)
 	if h.show(); len(h.Certificates()) != 1 {
-		t.Error("the expired certificate of an earlier name is served, and would be warned of for ever")
+		t.Error("the certificate of an earlier name is served until it expires, which counts as an outage")
 	}
 }

@@ -51,8 +51,18 @@ const shortLife = 10 * 24 * time.Hour
 // valid reports whether there is a certificate that has not expired.
 func (h *held) valid(now time.Time) bool { return h.cert != nil && now.Before(h.cert.Leaf.NotAfter) }
 
-// lapsed reports whether the name is optional and has no valid certificate.
-func (h *held) lapsed(now time.Time) bool { return h.optional && !h.valid(now) }
+// lapseMargin is how long before its end the certificate of an optional name is withdrawn. Programs that still served it
+// afterwards would report an outage.
+const lapseMargin = time.Hour
+
+// lapsed reports whether the name is optional and has no certificate to serve.
+func (h *held) lapsed(now time.Time) bool {
+	if h.cert == nil {
+		return h.optional
+	}
+	life := h.cert.Leaf.NotAfter.Sub(h.cert.Leaf.NotBefore)
+	return h.optional && !h.valid(now.Add(min(lapseMargin, life/10)))
+}
 
 // postpone follows a failed precheck.
 func (h *held) postpone(now time.Time) {
