@@ -8,6 +8,7 @@ import (
 	"encoding/json"
 	"fmt"
 	"net/url"
+	"os"
 	"os/exec"
 	"path/filepath"
 	"testing"
@@ -16,8 +17,12 @@ import (
 
 	"github.com/moqmesh/moqmesh/internal/controlapi"
 	"github.com/moqmesh/moqmesh/internal/test/golden"
+	"github.com/moqmesh/moqmesh/internal/test/testpostgres"
 	"github.com/moqmesh/moqmesh/internal/test/testproc"
+	"github.com/moqmesh/moqmesh/internal/test/tests3"
+	"github.com/moqmesh/moqmesh/internal/test/testtool"
 	"github.com/moqmesh/moqmesh/internal/up"
+	"github.com/moqmesh/moqmesh/internal/up/state"
 )
 
 // releasedState is what testdata/compat/record-state notes about a server.
@@ -27,8 +32,8 @@ type releasedState struct {
 	Responses map[string]any `json:"responses"` // the API's responses to the first account, by path
 }
 
-// TestReleasedStateFolders starts "moqmesh up" on the folder of each release. It keeps its settings, keys, usage and
-// recording.
+// TestReleasedStateFolders starts "moqmesh up" on the folder of each release: as it is, restored from a backup, and moved to
+// PostgreSQL, in the long form also to a bucket. It keeps its settings, keys, usage and recording.
 func TestReleasedStateFolders(t *testing.T) {
 	t.Parallel()
 	archives, err := filepath.Glob(filepath.Join(promised, "state-*", "folder.tar.gz"))
@@ -37,44 +42,100 @@ func TestReleasedStateFolders(t *testing.T) {
 	}
 	for _, archive := range archives {
 		dir := filepath.Dir(archive)
-		t.Run(filepath.Base(dir), func(t *testing.T) {
-			then := golden.JSON[releasedState](t, filepath.Join(dir, "expected.json"))
-			output := startUp(t, archive)
-			if diff := cmp.Diff(then.Summary, golden.JSON[any](t, output), golden.AddedFields); diff != "" {
-				t.Errorf("the summary (-then +now):\n%s", diff)
-			}
-			server := golden.JSON[up.Summary](t, output)
-			if server.Ingest.SRT != "" {
-				t.Error("SRT is on, although the first start turned it off with a flag")
-			}
-			base, err := url.Parse(server.API)
-			if err != nil {
-				t.Fatal(err)
-			}
-			for path, want := range then.Responses {
-				curl := exec.Command(testproc.Tool(t, "curl"), "-fsS", "--oauth2-bearer", server.AccountKey, base.Host+path)
-				var got any
-				if err := json.Unmarshal(testproc.Run(t, "curl", curl), &got); err != nil {
-					t.Fatal(err)
+		for way, prepare := range map[string]func(*testing.T, string) string{
+			"as it is": func(_ *testing.T, folder string) string { return folder },
+			"restored": func(t *testing.T, folder string) string { return throughBackup(t, folder) },
+			"moved":    moveAndRestore,
+		} {
+			t.Run(filepath.Base(dir)+"/"+way, func(t *testing.T) {
+				folder := t.TempDir()
+				testproc.Run(t, "tar", exec.Command(testproc.Tool(t, "tar"), "-xzf", archive, "-C", folder))
+				secrets := readSecrets(t, folder)
+				folder = prepare(t, folder)
+				expectReleasedState(t, golden.JSON[releasedState](t, filepath.Join(dir, "expected.json")), startUp(t, folder))
+				now := readSecrets(t, folder)
+				for name, content := range secrets {
+					if now[name] != content {
+						t.Errorf("secrets/%s has changed", name)
+					}
 				}
-				if diff := cmp.Diff(want, got, golden.AddedFields); diff != "" {
-					t.Errorf("GET %s (-then +now):\n%s", path, diff)
-				}
-			}
-			encoder := &controlapi.Client{Base: base, Key: then.StreamKey}
-			if _, err := encoder.Post(t.Context(), "/v1/tokens/ingest", []byte("{}"), testproc.Timeout); err != nil {
-				t.Errorf("the stream key: %v", err)
-			}
-			awaitClip(t, &controlapi.Client{Base: base, Key: server.AccountKey}, server.Stream)
-		})
+			})
+		}
 	}
 }
 
-// startUp runs "moqmesh up" on an unpacked state folder, and returns the file with its summary.
-func startUp(t *testing.T, archive string) (output string) {
+func readSecrets(t *testing.T, folder string) map[string]string {
+	files, _ := filepath.Glob(filepath.Join(folder, "secrets", "*"))
+	secrets := make(map[string]string)
+	for _, file := range files {
+		secrets[filepath.Base(file)] = golden.Read(t, file)
+	}
+	return secrets
+}
+
+func runOnFolder(t *testing.T, folder string, args ...string) {
 	t.Helper()
-	folder := t.TempDir()
-	testproc.Run(t, "tar", exec.Command(testproc.Tool(t, "tar"), "-xzf", archive, "-C", folder))
+	testproc.Run(t, args[0], exec.Command(testproc.Program(t, "moqmesh"), append(args, "--state", folder)...))
+}
+
+// throughBackup returns a new folder with the content of one that it deletes.
+func throughBackup(t *testing.T, folder string, restoreFlags ...string) (restored string) {
+	file, restored := filepath.Join(t.TempDir(), "backup.tar.gz"), filepath.Join(t.TempDir(), "restored")
+	runOnFolder(t, folder, "backup", file, "--recordings")
+	if err := os.RemoveAll(folder); err != nil {
+		t.Fatal(err)
+	}
+	runOnFolder(t, restored, append([]string{"restore", file}, restoreFlags...)...)
+	return restored
+}
+
+// moveAndRestore moves a stopped server. It then restores it twice: beside its database, and into an empty one.
+func moveAndRestore(t *testing.T, folder string) string {
+	postgres := testpostgres.Start(t)
+	move := []string{"move", "--postgres", postgres.Database()}
+	if testtool.Long { // an S3 server takes long to start
+		move = append(move, "--s3-url", tests3.Start(t).URL("moved"), "--s3-access-key", tests3.AccessKey, "--s3-secret-key", tests3.SecretKey)
+	}
+	runOnFolder(t, folder, move...)
+	if state.Folder(folder).Has(state.Store) {
+		t.Error("the store is still in the folder")
+	}
+	return throughBackup(t, throughBackup(t, folder), "--postgres", postgres.Database())
+}
+
+// expectReleasedState compares a running server, whose summary is in a file, with what its release has answered.
+func expectReleasedState(t *testing.T, then releasedState, output string) {
+	if diff := cmp.Diff(then.Summary, golden.JSON[any](t, output), golden.AddedFields); diff != "" {
+		t.Errorf("the summary (-then +now):\n%s", diff)
+	}
+	server := golden.JSON[up.Summary](t, output)
+	if server.Ingest.SRT != "" {
+		t.Error("SRT is on, although the first start turned it off with a flag")
+	}
+	base, err := url.Parse(server.API)
+	if err != nil {
+		t.Fatal(err)
+	}
+	for path, want := range then.Responses {
+		curl := exec.Command(testproc.Tool(t, "curl"), "-fsS", "--oauth2-bearer", server.AccountKey, base.Host+path)
+		var got any
+		if err := json.Unmarshal(testproc.Run(t, "curl", curl), &got); err != nil {
+			t.Fatal(err)
+		}
+		if diff := cmp.Diff(want, got, golden.AddedFields); diff != "" {
+			t.Errorf("GET %s (-then +now):\n%s", path, diff)
+		}
+	}
+	encoder := &controlapi.Client{Base: base, Key: then.StreamKey}
+	if _, err := encoder.Post(t.Context(), "/v1/tokens/ingest", []byte("{}"), testproc.Timeout); err != nil {
+		t.Errorf("the stream key: %v", err)
+	}
+	awaitClip(t, &controlapi.Client{Base: base, Key: server.AccountKey}, server.Stream)
+}
+
+// startUp runs "moqmesh up" on a state folder, and returns the file with its summary.
+func startUp(t *testing.T, folder string) (output string) {
+	t.Helper()
 	server, output := testproc.ToFile(t, "up", exec.Command(testproc.Program(t, "moqmesh"), "up", "--json",
 		"--state", folder, "--port", testproc.FreePort(t), "--rtmp-port", testproc.FreePort(t)))
 	printed := func(context.Context) bool { return json.Valid([]byte(golden.Read(t, output))) }

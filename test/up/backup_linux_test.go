@@ -1,0 +1,165 @@
+//go:build e2e
+
+package up
+
+import (
+	"bytes"
+	"errors"
+	"fmt"
+	"io/fs"
+	"os"
+	"os/exec"
+	"path/filepath"
+	"strings"
+	"syscall"
+	"testing"
+
+	"github.com/moqmesh/moqmesh/internal/test/golden"
+	"github.com/moqmesh/moqmesh/internal/test/testproc"
+	"github.com/moqmesh/moqmesh/internal/test/testtool"
+)
+
+// lose ends a machine as a power cut does, and deletes its folder. It returns a machine with another, empty one.
+func (m *upMachine) lose(t *testing.T) *upMachine {
+	t.Helper()
+	files, _ := filepath.Glob(m.dir + "/run/*.pid")
+	m.Signal(syscall.SIGSTOP)
+	for _, file := range files {
+		var pid int
+		if _, err := fmt.Sscan(golden.Read(t, file), &pid); err == nil && pid != m.PID() {
+			_ = syscall.Kill(pid, syscall.SIGKILL) // awaitNoOrphans checks it
+		}
+	}
+	m.Signal(syscall.SIGKILL)
+	<-m.Exited
+	m.awaitNoOrphans(t)
+	if err := os.RemoveAll(m.dir); err != nil {
+		t.Fatal(err)
+	}
+	return newUpMachine(t)
+}
+
+// awaitGrowth waits until a viewer has got more frames into its file.
+func awaitGrowth(t *testing.T, frames string) {
+	t.Helper()
+	before := len(golden.Read(t, frames))
+	testproc.Eventually(t, "the viewer gets frames", func() error {
+		if len(golden.Read(t, frames)) == before {
+			return testproc.ErrNotYet
+		}
+		return nil
+	})
+}
+
+func TestBackupOnTheAir(t *testing.T) {
+	t.Parallel()
+	m, dir := newUpMachine(t), t.TempDir()
+	settings, named := filepath.Join(dir, "mine.toml"), filepath.Join(dir, "cdn.secret")
+	err := errors.Join(os.WriteFile(named, []byte("the-secret-of-the-cdn\n"), 0o600),
+		os.WriteFile(settings, fmt.Appendf(nil, "[hls]\ncdn.secret_file = %q\n", named), 0o600))
+	if err != nil {
+		t.Fatal(err)
+	}
+	m.start(t, append([]string{"up", "--config", settings}, m.ports...)...)
+	first, encoder := m.Summary, m.stream(t)
+	viewer, frames := testproc.ToFile(t, "viewer", m.watchAt(t, m.Relay))
+	testproc.Run(t, "a session that ends", m.watchAt(t, m.Relay, "--count", "10"))
+	recorded := m.awaitClip(t, 30)
+	m.awaitClip(t, recorded+60) // the last two seconds may not be on the disk
+
+	small := filepath.Join(t.TempDir(), "small.tar.gz")
+	said := testproc.Start(t, "backup", m.command(t, "backup", small))
+	said.Succeed(t)
+	if info, err := os.Stat(small); err != nil || info.Mode() != 0o600 || !bytes.Contains(said.Tail(), []byte("Left out: the recordings")) {
+		t.Errorf("the backup: %v, %v; it said %s", info, err, said.Tail())
+	}
+	whole := testproc.Run(t, "backup", m.command(t, "backup", "--recordings", "-"))
+	m.fails(t, 1, "no backup is overwritten", "backup", small)
+	m.fails(t, 1, "a service is running", "restore", small)
+	awaitGrowth(t, frames)
+	if !viewer.Running() || !encoder.Running() {
+		t.Error("the backups have ended the viewer or the encoder")
+	}
+
+	m = m.lose(t)
+	if err := os.RemoveAll(dir); err != nil {
+		t.Fatal(err)
+	}
+	restore := m.command(t, "restore", "-")
+	restore.Stdin = bytes.NewReader(whole)
+	testproc.Run(t, "restore", restore)
+	m.start(t, "up")
+	if m.Ingest != first.Ingest || m.OperatorKey != first.OperatorKey || m.AccountKey != first.AccountKey {
+		t.Errorf("before the loss %+v, and after it %+v", first, m.Summary)
+	}
+	testproc.Run(t, "verify", exec.Command(testproc.Program(t, "moqmesh-archive"), "verify", "--folder", m.dir+"/recordings"))
+	m.awaitClip(t, recorded)
+	m.awaitViewerSessions(t, 1)
+	m.Watch = first.Watch
+	encoder = m.stream(t)
+	testproc.Run(t, "with the old link", m.watchAt(t, m.Relay, "--count", "10"))
+	encoder.Stop()
+
+	m = m.lose(t)
+	if out := testproc.Run(t, "restore", m.command(t, "restore", small)); !bytes.Contains(out, []byte("has no recordings")) {
+		t.Errorf("the restore said %s", out)
+	}
+	m.start(t, "up")
+	testproc.Eventually(t, "the API lists no recordings that are gone", func() error {
+		all, err := m.api(m.AccountKey).Recordings(t.Context(), "", m.Stream)
+		if len(all) > 0 {
+			return fmt.Errorf("it lists %v", all)
+		}
+		return err
+	})
+}
+
+func TestBackupOfAJoinedRelay(t *testing.T) {
+	t.Parallel()
+	server, member := newUpMachine(t), newUpMachine(t)
+	server.start(t, append([]string{"up"}, server.ports...)...)
+	invitation := testproc.Run(t, "invite", server.command(t, "fleet", "invite", "--region", "west"))
+	member.start(t, append(strings.Fields(string(invitation))[1:], member.ports[0])...)
+	file, node := filepath.Join(t.TempDir(), "relay.tar.gz"), member.Node
+	testproc.Run(t, "backup", member.command(t, "backup", file))
+
+	member = member.lose(t)
+	testproc.Run(t, "restore", member.command(t, "restore", file))
+	if member.start(t, "up"); member.Node != node {
+		t.Errorf("the relay %s has become %s", node, member.Node)
+	}
+	server.stream(t)
+	testproc.Run(t, "at the restored relay", server.watchAt(t, member.Relay, "--count", "10"))
+}
+
+// releasedFolder returns the command that unpacks the folder of a stopped server.
+func releasedFolder(dir string) *exec.Cmd {
+	return exec.Command("tar", "-xzf", testtool.Root()+"/testdata/compat/state-a85475f/folder.tar.gz", "-C", dir)
+}
+
+// Root restores into the folder that systemd has made for the unit's user, and backs it up with that user's rights.
+func TestBackupForAnotherUser(t *testing.T) {
+	t.Parallel()
+	testtool.NeedRoot(t)
+	const user = 65534
+	dir := t.TempDir()
+	released, m := &upMachine{dir: t.TempDir()}, &upMachine{dir: filepath.Join(dir, "state")}
+	testproc.Run(t, "tar", releasedFolder(released.dir))
+	testproc.Run(t, "backup", released.command(t, "backup", "--recordings", dir+"/first"))
+	testproc.Run(t, "cp", exec.Command("cp", testproc.Program(t, "moqmesh-control"), dir)) // the user may not reach the others
+	if err := errors.Join(os.Chmod(filepath.Dir(dir), 0o755), os.Mkdir(m.dir, 0o700), os.Chown(m.dir, user, user)); err != nil {
+		t.Fatal(err)
+	}
+	testproc.Run(t, "restore", m.command(t, "restore", dir+"/first", "--bin", dir))
+	testproc.Run(t, "backup", m.command(t, "backup", dir+"/second", "--bin", dir))
+	err := filepath.Walk(m.dir, func(file string, info fs.FileInfo, err error) error {
+		if err == nil && info.Sys().(*syscall.Stat_t).Uid != user {
+			t.Errorf("%s does not belong to the user", file)
+		}
+		return err
+	})
+	if err := errors.Join(err, os.WriteFile(m.dir+"/up.toml", fmt.Appendf(nil, "tls.key = %q", dir+"/first"), 0o644)); err != nil {
+		t.Fatal(err)
+	}
+	m.fails(t, 1, "permission denied", "backup", dir+"/third", "--bin", dir)
+}
