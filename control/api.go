@@ -173,6 +173,7 @@ func (s *Server) register(api huma.API) {
 	add(s, api, call{method: "GET", path: "/v1/changes", who: operatorKey, name: "changes", summary: "Show the audit trail as JSON lines, oldest first",
 		lines: reflect.TypeFor[Change]()}, s.audit.changes)
 	add(s, api, call{method: "GET", path: "/v1/status", who: everybody, name: "status", summary: "Show the public status of the fleet"}, relays.status)
+	add(s, api, call{method: "GET", path: "/v1/health", who: probes, name: "serving", summary: "Respond with 200 while viewers and encoders can be served", refused: notServing}, s.serving)
 	add(s, api, call{method: "GET", path: "/health", who: probes, name: "health", summary: "Respond while this instance is running"}, s.health)
 
 	add(s, api, call{method: "GET", path: "/v1/archives", who: operatorKey, name: "list-archives", replacedBy: "GET /v1/fleet/services", summary: "List the archives that have reported"}, recordings.listArchives)

@@ -216,6 +216,7 @@ func TestOpenAPI(t *testing.T) {
 		"GET /v1/fleet/recordings",
 		"GET /v1/fleet/services",
 		"GET /v1/fleet/tree",
+		"GET /v1/health",
 		"GET /v1/members",
 		"GET /v1/playback",
 		"GET /v1/prices",

@@ -25,6 +25,7 @@ type fleetAPI struct {
 	operators  *access.Operators
 	boundaries boundaryWatcher
 	services   *serviceAPI
+	conditions *conditionWatcher
 	copies     *copyCounter
 	planning   *planning.Service
 }
@@ -47,6 +48,7 @@ func (s fleetAPI) fleetOverview(now time.Time) (fleet.Overview, bool) {
 	v.AddServices(s.tracker.Fleet(), s.services.rows(now))
 	v.CheapestTrees = s.planning.Status()
 	v.Unrecorded = s.services.unrecordedStreams()
+	v.AddConditions(s.conditions.parts(now))
 	return v, ok
 }
 

@@ -48,6 +48,7 @@ type handlers struct {
 	boundaries    boundaryWatcher
 	streamWatcher *streamWatcher
 	rewinders     *rewinderWatcher
+	conditions    *conditionWatcher
 	planning      *planning.Service
 }
 
@@ -95,7 +96,10 @@ func (s *Server) wire(proxies forwarded.Proxies, guard webhook.Guard) {
 		s.docs, s.tracker, &s.pins, enforcers, new(agentdocs.Handouts), agents, reports, s.planning, s.raise, s.warn,
 	}
 	s.services = &serviceAPI{store: s.store, docs: s.docs, tracker: s.tracker, registry: registry, limits: s.limits, raise: s.raise, warn: s.warn}
-	s.relays = fleetAPI{s.store, s.docs, s.tracker, s.alerts, &s.operators, s.boundaries, s.services, &copyCounter{tracker: s.tracker}, s.planning}
+	s.conditions = &conditionWatcher{services: s.services}
+	s.relays = fleetAPI{
+		s.store, s.docs, s.tracker, s.alerts, &s.operators, s.boundaries, s.services, s.conditions, &copyCounter{tracker: s.tracker}, s.planning,
+	}
 	s.costs = costAPI{s.store, s.tracker}
 	s.usage = &usageAPI{
 		store: s.store, docs: s.docs, tracker: s.tracker, rates: rates, services: registry,

@@ -149,6 +149,11 @@ func (s joinAPI) checkIn(ctx context.Context, in *checkInRequest) (*membership, 
 			return nil, err
 		}
 	}
+	if report := in.Body.Front; report != nil {
+		if err := s.noteFront(m, *report); err != nil {
+			return nil, err
+		}
+	}
 	out := s.membershipOf(*m)
 	if in.Body.URL != "" {
 		moved, err := s.move(ctx, *m, in.Body.URL)

@@ -60,5 +60,5 @@ func TestLostPublisherIsNamed(t *testing.T) {
 	i.beat(heartbeat.Beat{Node: "east-origin", Seq: 1, Publishers: map[string]int{account.Scope: 1}, Live: &heartbeat.Live{Added: ids}})
 	i.beat(heartbeat.Beat{Node: "east-origin", Seq: 2, Live: &heartbeat.Live{Base: 1, Removed: ids[:1]}})
 	i.s.raise([]fleet.Alert{{Type: fleet.PublisherGone, Scope: account.Scope, Node: "east-origin", At: time.Now()}})
-	eventually(t, "the alert arrives with names", func() bool { return in.has(`"account":"Example TV","streams":"demo/cam"}`) == 1 })
+	eventually(t, "the alert arrives with names", func() bool { return in.has(`"account":"Example TV","streams":"demo/cam",`) == 1 })
 }

@@ -113,6 +113,7 @@ func New(ctx context.Context, cfg conf.Control, log *slog.Logger) (*Server, erro
 	s.loadPlan(ctx)
 	s.metrics.watch(s.tracker, s.docs)
 	s.metrics.members(s.services)
+	s.metrics.conditions(s.relays.fleetOverview)
 	s.metrics.trees(s.planning)
 	s.metrics.exposure(s.boundaries.exposed)
 	s.metrics.deliveries(s.alerts.Counts)
@@ -175,7 +176,7 @@ func (s *Server) Run(ctx context.Context) error {
 	background := []func(context.Context) error{
 		s.operators.Run, s.meters.Run, s.watchFleet, s.alerts.FollowAcks, s.watchStore, s.sweep, s.prober().Run,
 		s.usage.writer.Run, s.usage.settle, s.limits.WatchTraffic, s.limits.Notifier(s.watch).Run,
-		s.streamWatcher.run, s.rewinders.run, s.sendEvents, s.boundaries.run, s.services.run, s.timedEvents.publisher.Run,
+		s.streamWatcher.run, s.rewinders.run, s.sendEvents, s.boundaries.run, s.services.run, s.watchConditions, s.timedEvents.publisher.Run,
 		func(ctx context.Context) error { defer leave(); return s.alerts.Run(ctx) },
 	}
 	// An instance that cannot send alerts must not lead.

@@ -66,8 +66,7 @@ func checkServiceURLs(r apitypes.ServiceReport) error {
 func (s *serviceAPI) register(id string, r apitypes.ServiceReport) error {
 	now := time.Now()
 	if r.Kind == apitypes.FrontService {
-		s.tracker.NoteFront(now, r.Region, r.Shortages)
-		return nil
+		return s.noteFront(now, r)
 	}
 	err := s.registry.Report(now, id, r)
 	if err != nil {

@@ -28,7 +28,7 @@ func TestShortageAlertNamesTheAccount(t *testing.T) {
 	i := start(t, cfg)
 	scope := read[struct{ Scope string }](i.call("POST", "/v1/accounts", testOperator, `{"name":"Example TV"}`).want(201)).Scope
 	want := func(node, region, role, resource string) string {
-		return fmt.Sprintf(`"node":%q,"region":%q,"role":%q,"scope":%q,"reason":"it has run out of %s","resource":%[5]q,"account":"Example TV"}`,
+		return fmt.Sprintf(`"node":%q,"region":%q,"role":%q,"scope":%q,"reason":"it has run out of %s","resource":%[5]q,"account":"Example TV",`,
 			node, region, role, scope, resource)
 	}
 	ingest, front := shortOf("encoders", scope), shortOf("connections", scope)

@@ -50,6 +50,12 @@ func weight(a fleet.Alert) int {
 	if a.Type == fleet.RelayDown && a.Role == fleet.Origin { // its region is down, too
 		return 2
 	}
+	if a.OfReported() && a.Begins() {
+		if a.Severity() == fleet.Critical {
+			return weights[fleet.RecordingMissing]
+		}
+		return weights[fleet.RelaySaturated]
+	}
 	return cmp.Or(weights[a.Type], 6)
 }
 

@@ -12,11 +12,18 @@ import (
 	"github.com/moqmesh/moqmesh/internal/text"
 )
 
+// jsonBody is a message in the format [JSON].
+type jsonBody struct {
+	fleet.Alert
+	Severity fleet.Severity `json:"severity"`
+	Advice   string         `json:"advice,omitempty"`
+}
+
 // encode returns the body of a message.
 func encode(format Format, a fleet.Alert) ([]byte, error) {
 	switch format {
 	case JSON:
-		return json.Marshal(a)
+		return json.Marshal(jsonBody{Alert: a, Severity: a.Severity(), Advice: a.Advice()})
 	case Discord: // text from outside must not notify people
 		return json.Marshal(map[string]any{"content": sentence(a, "**"), "allowed_mentions": map[string]any{"parse": []string{}}})
 	case Slack:
@@ -33,10 +40,23 @@ var marks = map[fleet.AlertType]string{
 	apitypes.ShortageBegan: "🟠", apitypes.ShortageEnded: "🟢",
 }
 
+// mark returns the symbol in front of a message.
+func mark(a fleet.Alert) string {
+	switch {
+	case !a.OfReported():
+		return marks[a.Type]
+	case !a.Begins():
+		return "🟢"
+	case a.Severity() == fleet.Critical:
+		return "🔴"
+	}
+	return "🟠"
+}
+
 // sentence describes an alert for people. bold is the service's markup for bold text.
 func sentence(a fleet.Alert, bold string) string {
 	var b strings.Builder
-	fmt.Fprintf(&b, "%s %s%s%s", marks[a.Type], bold, a.Type, bold)
+	fmt.Fprintf(&b, "%s %s%s%s", mark(a), bold, a.Type, bold)
 	switch {
 	case a.Type == fleet.AlertsMore:
 		fmt.Fprintf(&b, " %d", a.Count)
@@ -45,6 +65,16 @@ func sentence(a fleet.Alert, bold string) string {
 	case a.Type == fleet.StoreUp:
 		b.WriteString(" of the control API: viewers are seated again")
 	case a.Type == fleet.FleetDown, a.Type == fleet.FleetUp, a.Type == fleet.AlertsTest, a.Type == fleet.RecordingResumed: // the reason says it, if there is one
+	case a.OfReported():
+		if a.Node != "" {
+			b.WriteString(" at " + a.Part())
+		}
+		if a.Key != "" {
+			b.WriteString(", " + code(a.Key))
+		}
+		if summary, detail, ok := strings.Cut(a.Reason, ": "); ok { // details quote errors and the names of streams
+			a.Reason = summary + ": " + code(detail)
+		}
 	case a.Type == fleet.RecordingMissing:
 		b.WriteString(" " + code(a.Streams))
 	case a.Resource != "":
@@ -76,8 +106,7 @@ func sentence(a fleet.Alert, bold string) string {
 		fmt.Fprintf(&b, " (it still is; reminder %d)", a.Reminder)
 	}
 	fmt.Fprintf(&b, " at %s", a.At.UTC().Format("15:04:05 UTC"))
-	why, _, _ := strings.Cut(a.Reason, ": ")
-	if advice := fleet.Reason(why).Advice(); advice != "" {
+	if advice := a.Advice(); advice != "" && a.Severity() != fleet.Info { // the end of every show needs none
 		b.WriteString("\n" + advice)
 	}
 	return b.String()

@@ -24,7 +24,8 @@ func TestPublishersAreNamed(t *testing.T) {
 
 func TestShortageIsNamed(t *testing.T) {
 	a := fleet.Alert{Type: apitypes.ShortageBegan, Node: "in1", Role: "ingest", Resource: "memory", Scope: "tn_a", Account: "Example TV", Reason: "it has run out of memory"}
-	const want = "🟠 *shortage.began* at in1 (ingest), account `Example TV`: it has run out of memory at 00:00:00 UTC"
+	const want = "🟠 *shortage.began* at in1 (ingest), account `Example TV`: it has run out of memory at 00:00:00 UTC\n" +
+		"Lower the limits of the account that had to give way, or give the part more memory."
 	if got := sentence(a, "*"); got != want {
 		t.Errorf("got %q, want %q", got, want)
 	}

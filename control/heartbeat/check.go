@@ -39,6 +39,7 @@ func (b *Beat) check() error {
 		ids("closed", b.Closed),
 		checkShortages(b.Shortages),
 		checkRoundTrips(b.RoundTrips),
+		b.Report.Check(),
 	)
 }
 

@@ -9,6 +9,7 @@ import (
 	"encoding/json"
 	"time"
 
+	"github.com/moqmesh/moqmesh/internal/condition"
 	"github.com/moqmesh/moqmesh/internal/controlapi/apitypes"
 )
 
@@ -67,6 +68,8 @@ type Beat struct {
 	RoundTrips map[string]float64 `json:"round_trips_ms,omitempty"`
 	// Shortages lists the shared limits that have recently run out at the relay; at most [apitypes.MaxShortages].
 	Shortages []apitypes.Shortage `json:"shortages,omitempty"`
+	// Report has the conditions of the relay and its agent, their free space, and the end of the relay's certificate.
+	condition.Report
 }
 
 // PeerLink is a link with another relay.

@@ -154,6 +154,9 @@ func report(a fleet.Alert) string {
 	if a.Resource != "" {
 		return shortageReport(a)
 	}
+	if a.OfReported() {
+		return conditionReport(a)
+	}
 	text := alerts[a.Type]
 	if a.Reason != "" && a.Reason != "no edge takes viewers" && a.Reason != "no region takes viewers" { // the text says that already
 		text += ": " + a.Reason
@@ -192,6 +195,9 @@ var pastAlerts = map[fleet.AlertType]string{
 
 // recovered is [report] for an active alert whose cause has gone; "" = it has not.
 func recovered(v fleet.Overview, a fleet.Alert) string {
+	if a.OfReported() && !v.Agrees(a) {
+		return conditionReport(a)
+	}
 	if pastAlerts[a.Type] == "" || v.Agrees(a) {
 		return ""
 	}
@@ -200,6 +206,9 @@ func recovered(v fleet.Overview, a fleet.Alert) string {
 
 // subject names what an alert is about.
 func subject(a fleet.Alert, names accounts) string {
+	if a.OfReported() {
+		return conditionSubject(a.Part())
+	}
 	if a.Subject() == "store" {
 		return "The control API"
 	}
@@ -253,7 +262,7 @@ func tone(is fleet.NodeStatus, relays []fleet.NodeBrief, store *fleet.StoreTroub
 func overviewTone(v fleet.Overview) fleet.NodeStatus {
 	is := tone(v.Condition, v.Relays(), v.Store)
 	down := func(s fleet.Service) bool { return s.Status == fleet.Down }
-	if is != fleet.Down && (len(v.Unrecorded) > 0 || slices.ContainsFunc(v.Services, down)) {
+	if is != fleet.Down && (is == fleet.Up && len(v.Conditions) > 0 || len(v.Unrecorded) > 0 || slices.ContainsFunc(v.Services, down)) {
 		return fleet.Partly
 	}
 	return is

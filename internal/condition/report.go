@@ -33,6 +33,17 @@ type Disk struct {
 	_ struct{} `additionalProperties:"true"` // a newer part may say more
 }
 
+// Space describes the free space, such as "1.5 GiB of 40.0 GiB free".
+func (d Disk) Space() string { return formatBytes(d.Free) + " of " + formatBytes(d.Size) + " free" }
+
+func formatBytes(bytes uint64) string {
+	value, units := float64(bytes)/1024, "KMGTPE"
+	for ; value >= 1024; value /= 1024 {
+		units = units[1:]
+	}
+	return fmt.Sprintf("%.1f %ciB", value, units[0])
+}
+
 // Report is what a part says about its own health. It is embedded in heartbeats and in the reports of services.
 type Report struct {
 	Conditions     []Condition `json:"conditions,omitempty" maxItems:"32" doc:"what is wrong at the part now"`

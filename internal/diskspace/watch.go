@@ -33,7 +33,7 @@ func (w *Watch) Report(now time.Time, space Space, reserve uint64) condition.Rep
 		floor, event = reserve, "only retention.min_free"
 	}
 	left, filling := w.trend.Forecast(now, space.Free, floor)
-	switch free := Format(space.Free) + " of " + Format(space.Size) + " free"; {
+	switch free := report.Disks[0].Space(); {
 	case w.full:
 		report.Conditions = append(report.Conditions, condition.New(condition.DiskFull, w.Key, free))
 	case filling:
@@ -41,15 +41,6 @@ func (w *Watch) Report(now time.Time, space Space, reserve uint64) condition.Rep
 		report.Conditions = append(report.Conditions, condition.New(condition.DiskFilling, w.Key, detail))
 	}
 	return report
-}
-
-// Format returns a number of bytes with a binary unit, such as "1.5 GiB".
-func Format(bytes uint64) string {
-	value, units := float64(bytes)/1024, "KMGTPE"
-	for ; value >= 1024; value /= 1024 {
-		units = units[1:]
-	}
-	return fmt.Sprintf("%.1f %ciB", value, units[0])
 }
 
 func roughly(d time.Duration) string {

@@ -8,6 +8,9 @@ import (
 
 // Agrees reports whether an alert agrees with the current state.
 func (o Overview) Agrees(a Alert) bool {
+	if a.OfReported() {
+		return slices.ContainsFunc(o.Conditions, func(c Raised) bool { return c.Alert().Subject() == a.Subject() }) == a.Begins()
+	}
 	switch a.Type {
 	case apitypes.ShortageBegan, apitypes.ShortageEnded: // they are never held back
 		return true

@@ -5,8 +5,10 @@ import (
 	"crypto/sha256"
 	"encoding/hex"
 	"fmt"
+	"strings"
 	"time"
 
+	"github.com/moqmesh/moqmesh/internal/condition"
 	"github.com/moqmesh/moqmesh/internal/controlapi/apitypes"
 )
 
@@ -40,9 +42,13 @@ const (
 )
 
 // AlertTypes are those of events.
-var AlertTypes = []AlertType{
-	RelayDown, RelayUp, RelaySaturated, RelayAdmitting, RegionDown, RegionUp, FleetDown, FleetUp, PublisherGone, PublisherBack, StoreDown, StoreUp,
-	ServiceDown, ServiceUp, RecordingMissing, RecordingResumed, apitypes.ShortageBegan, apitypes.ShortageEnded,
+var AlertTypes = alertTypes()
+
+func alertTypes() (all []AlertType) {
+	for _, k := range condition.Kinds {
+		all = append(all, AlertType(k.Code), AlertType(k.End()))
+	}
+	return all
 }
 
 // Alert is an event that the operator is notified of. Its JSON is the body sent to the webhook; empty fields are
@@ -58,6 +64,8 @@ type Alert struct {
 	Reason string    `json:"reason,omitempty"`
 	// Resource is what has run out at Node, in an alert about a shortage. Scope is then the account that had to give way.
 	Resource string `json:"resource,omitempty"`
+	// Key says which certificate, disk, program or channel of Node is meant; see [condition.Condition].
+	Key string `json:"key,omitempty"`
 	// LastHeartbeat is the age of a node's last heartbeat in seconds; nil = none, or not relevant.
 	LastHeartbeat *int `json:"last_heartbeat_s_ago,omitempty"`
 	// Count is the number of changes that this alert sums up; 0 = one. Type is that of the last change.
@@ -100,7 +108,7 @@ func (a Alert) Same(b Alert) bool {
 // Is reports whether b is this alert, or a reminder of it.
 func (a Alert) Is(b Alert) bool {
 	return a.Seq == b.Seq && a.Type == b.Type && a.Scope == b.Scope && a.Node == b.Node && a.Region == b.Region && a.At.Equal(b.At) &&
-		a.Resource == b.Resource
+		a.Resource == b.Resource && a.Key == b.Key
 }
 
 // compare orders alerts by time, and those about one subject also within a second.
@@ -108,11 +116,16 @@ func (a Alert) compare(b Alert) int { return cmp.Or(a.At.Compare(b.At), cmp.Comp
 
 func (a Alert) after(b Alert) bool { return a.compare(b) > 0 }
 
-// Subject identifies what the alert is about: a node, a region, a scope, a service, a shortage, recording, the store or the fleet.
+// Subject identifies what the alert is about: a node, a region, a scope, a service, a shortage, a reported
+// condition, recording, the store or the fleet.
 func (a Alert) Subject() string {
 	switch {
 	case a.ofShortage():
 		return fmt.Sprintf("shortage %s %s %s %s", a.Role, a.Node, a.Resource, cmp.Or(a.Scope, a.Node))
+	case a.OfReported():
+		code := string(a.Kind().Code)
+		group, _, _ := strings.Cut(code, ".")
+		return fmt.Sprintf("%s %s %s %q %s", code, a.Role, a.Region, a.Key, cmp.Or(a.Node, group))
 	case a.ofService():
 		return "service " + a.Node
 	case a.Type == RecordingMissing, a.Type == RecordingResumed:

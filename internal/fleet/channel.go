@@ -5,6 +5,8 @@ import (
 	"slices"
 	"strings"
 	"time"
+
+	"github.com/moqmesh/moqmesh/internal/condition"
 )
 
 // Channel is where alerts go, and which of them.
@@ -37,17 +39,11 @@ var severities = []Severity{Info, Warning, Critical}
 
 // Severity returns how urgent the alert is.
 func (a Alert) Severity() Severity {
-	switch a.Type {
-	case RegionDown, RegionUp, StoreDown, StoreUp, FleetDown, FleetUp, RecordingMissing, RecordingResumed:
+	kind := a.Kind()
+	if kind.Code == condition.RelayDown && a.Role == Origin { // its region is down, too
 		return Critical
-	case RelayDown, RelayUp:
-		if a.Role == Origin { // its region is down, too
-			return Critical
-		}
-	case PublisherGone, PublisherBack:
-		return Info
 	}
-	return Warning
+	return Severity(kind.Severity)
 }
 
 // Takes reports whether the channel gets an alert.

@@ -128,6 +128,11 @@ type Overview struct {
 	Services []Service `json:"services,omitempty"` // by id
 	// Unrecorded are the paths of live streams that should be recorded and are not; at most 100.
 	Unrecorded []string `json:"unrecorded,omitempty"`
+
+	// Conditions are all that is wrong now, the worst first; at most MaxRaised.
+	Conditions []Raised `json:"conditions,omitempty"`
+	// Readings are the free space and the end of the certificate at each part that reports them.
+	Readings []PartReading `json:"readings,omitempty"`
 }
 
 // Webhook is the state of this API instance's alert webhook.

@@ -23,7 +23,7 @@ func (n numbers) next(a *Alert, restored time.Time) {
 func (s *State) MarkDelivered(now time.Time, alerts []Alert) {
 	newest := make(numbers)
 	for _, a := range alerts {
-		if a.ofShortage() { // they are numbered elsewhere
+		if a.ofShortage() || a.OfReported() { // they are numbered elsewhere
 			continue
 		}
 		if last, ok := newest[a.Subject()]; !ok || a.after(last) {

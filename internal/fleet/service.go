@@ -37,8 +37,8 @@ func (s Service) Advice() string {
 	return Reason(why).Advice()
 }
 
-// serviceTrouble says what is wrong with the services, as a clause; "" = nothing.
-func (o Overview) serviceTrouble() string {
+// otherTrouble says what is wrong beside the relays, as a clause; "" = nothing.
+func (o Overview) otherTrouble() string {
 	var down []string
 	for _, s := range o.Services {
 		if s.Status == Down {
@@ -53,5 +53,5 @@ func (o Overview) serviceTrouble() string {
 	case len(o.Unrecorded) > 0:
 		return "not every live stream is being recorded"
 	}
-	return ""
+	return o.worstCondition()
 }

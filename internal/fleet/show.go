@@ -25,7 +25,7 @@ func (s *State) Status(now time.Time) Status {
 func (s *State) incidents() []Incident {
 	list := []Incident{}
 	for _, a := range s.alerts {
-		if strings.HasPrefix(string(a.Type), "relay.") && len(list) < MaxIncidents {
+		if strings.HasPrefix(string(a.Type), "relay.") && !a.OfReported() && len(list) < MaxIncidents {
 			list = append(list, Incident{Type: a.Type, Node: a.Node, Region: a.Region, At: a.At})
 		}
 	}

@@ -107,7 +107,7 @@ func (s *State) recall(alerts []Alert, known func(Alert) bool) {
 			s.dropOpenEvents()
 			lost = false
 		}
-		if a.ofShortage() {
+		if a.ofShortage() || a.OfReported() {
 			continue
 		}
 		s.numbers[a.Subject()] = a

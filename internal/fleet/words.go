@@ -97,7 +97,7 @@ func (o Overview) Headline() string {
 		}
 	}
 	relays := headline(o.Condition, o.State, o.Relays())
-	switch trouble := o.serviceTrouble(); {
+	switch trouble := o.otherTrouble(); {
 	case trouble == "":
 		return relays
 	case o.Condition == Up:

@@ -10,8 +10,8 @@ import (
 	"github.com/moqmesh/moqmesh/internal/fleet"
 )
 
-// Alerts turns the state of services, of recording and of shared limits into alerts. A failure is reported at once, and its end no sooner than
-// [fleet.Quiet] later, so a service that flaps causes two alerts a minute. It is not safe for concurrent use.
+// Alerts turns the state of services, recording, shared limits and reported conditions into alerts. A failure is reported at
+// once, and its end no sooner than [fleet.Quiet] later, so a service that flaps causes two alerts a minute. It is not safe for concurrent use.
 type Alerts struct {
 	// Restored is when the store was restored from a backup, after which numbers continue from that time; zero = never.
 	Restored time.Time
@@ -21,7 +21,7 @@ type Alerts struct {
 }
 
 func isFailure(a fleet.Alert) bool {
-	return a.Type == fleet.ServiceDown || a.Type == fleet.RecordingMissing || a.Type == apitypes.ShortageBegan
+	return a.Type == fleet.ServiceDown || a.Type == fleet.RecordingMissing || a.Type == apitypes.ShortageBegan || a.OfReported() && a.Begins()
 }
 
 // Judge returns the alerts that are due. unrecorded names the live streams that nobody records; "" = there are none.
@@ -80,13 +80,13 @@ func (w *Alerts) keep(a fleet.Alert) {
 }
 
 func compareAlerts(a, b fleet.Alert) int {
-	return cmp.Or(a.At.Compare(b.At), cmp.Compare(a.Seq, b.Seq), cmp.Compare(a.Node, b.Node))
+	return cmp.Or(a.At.Compare(b.At), cmp.Compare(a.Seq, b.Seq), cmp.Compare(a.Node, b.Node), cmp.Compare(a.Type, b.Type), cmp.Compare(a.Key, b.Key))
 }
 
 // MarkDelivered takes alerts of any type that were sent by other instances, or before a restart.
 func (w *Alerts) MarkDelivered(all []fleet.Alert) {
 	for _, a := range slices.SortedFunc(slices.Values(all), compareAlerts) { // in order, since keep may forget what has ended
-		ours := isFailure(a) || a.Type == fleet.ServiceUp || a.Type == fleet.RecordingResumed || a.Type == apitypes.ShortageEnded
+		ours := isFailure(a) || a.OfReported() || a.Type == fleet.ServiceUp || a.Type == fleet.RecordingResumed || a.Type == apitypes.ShortageEnded
 		if ours && compareAlerts(a, w.last[a.Subject()]) > 0 {
 			w.keep(a)
 		}

@@ -56,7 +56,7 @@ func (t *Tracker) Resume(now time.Time, c Checkpoint) {
 	t.services.Restored = c.Restored
 	t.services.MarkDelivered(c.Alerts)
 	raised := t.fleet.Overview(now).Alerts
-	if !slices.ContainsFunc(raised, func(a fleet.Alert) bool { return a.Subject() != storeSubject }) {
+	if !slices.ContainsFunc(raised, func(a fleet.Alert) bool { return a.Subject() != storeSubject && !a.OfReported() }) {
 		t.fleet.Restored(c.Restored)
 		t.fleet.Remember(c.Memory, slices.Concat(c.Alerts, raised))
 	}

@@ -118,17 +118,22 @@ func (t *Tracker) name(f *fleet.File) {
 	}
 }
 
-// refused returns the errors in the newest fleet file, one on each line; nil = it is in use.
-func (t *Tracker) refused() []string {
+// FileError returns why the newest fleet file is not in use; nil = it is, or there is none.
+func (t *Tracker) FileError() error {
 	if t.file == nil {
 		return nil
 	}
 	is := t.file.Status()
 	if found, ok := errors.AsType[fleet.Problems](is.Err); ok {
-		is.Err = found.In(is.From)
+		return found.In(is.From)
 	}
-	if is.Err == nil {
-		return nil
+	return is.Err
+}
+
+// refused returns the errors in the newest fleet file, one on each line; nil = it is in use.
+func (t *Tracker) refused() []string {
+	if err := t.FileError(); err != nil {
+		return strings.Split(err.Error(), "\n")
 	}
-	return strings.Split(is.Err.Error(), "\n")
+	return nil
 }

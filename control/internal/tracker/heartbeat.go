@@ -55,6 +55,7 @@ func (t *Tracker) Beat(now time.Time, beat heartbeat.Beat, issued uint64) (out O
 		out.Reply.NextS = t.file.Get().Heartbeat.Seconds()
 	}
 	t.noteRelayLocked(now, beat.Node, beat.Shortages)
+	t.noteReportLocked(now, beat)
 	out.Reply.Ack, out.Reply.Resync, out.Reply.Close = t.live.Beat(now, beat)
 	t.countViewersLocked(now)
 	out.Behind = t.behindLocked(now, beat)

@@ -10,25 +10,15 @@ import (
 	"github.com/moqmesh/moqmesh/internal/fleet"
 )
 
-// relayRole is the role of a relay in alerts about shortages, which are also raised without a fleet file.
-const relayRole = "relay"
-
-// shortageReport holds the alerts for the shortages in the last report of a relay or a front proxy.
+// shortageReport holds the alerts for the shortages in the last report of a relay.
 type shortageReport struct {
 	alerts []fleet.Alert
 	at     time.Time
 }
 
-// NoteFront takes the shortages that the front proxy of "moqmesh up" reports.
-func (t *Tracker) NoteFront(now time.Time, region string, shortages []apitypes.Shortage) {
-	t.mu.Lock()
-	defer t.mu.Unlock()
-	t.noteShortagesLocked(now, fleet.Alert{Node: apitypes.FrontService, Role: apitypes.FrontService, Region: region}, shortages)
-}
-
 // noteRelayLocked takes the shortages in a heartbeat.
 func (t *Tracker) noteRelayLocked(now time.Time, node string, shortages []apitypes.Shortage) {
-	part := fleet.Alert{Node: node, Role: relayRole}
+	part := fleet.Alert{Node: node, Role: fleet.RelayPart}
 	if file := t.Fleet(); file != nil && len(shortages) > 0 {
 		part.Region = regionOf(file, node)
 	}
@@ -56,7 +46,7 @@ func (t *Tracker) noteShortagesLocked(now time.Time, part fleet.Alert, shortages
 	t.shortages[key] = shortageReport{services.ShortageAlerts(part, shortages), now}
 }
 
-// Shortages returns the [services.ShortageAlerts] of the relays and the front proxy, as far as they still report.
+// Shortages returns the [services.ShortageAlerts] of the relays and the front proxies, as far as they still report.
 func (t *Tracker) Shortages(now time.Time) (all []fleet.Alert) {
 	t.mu.Lock()
 	defer t.mu.Unlock()
@@ -64,7 +54,7 @@ func (t *Tracker) Shortages(now time.Time) (all []fleet.Alert) {
 	for _, key := range slices.Sorted(maps.Keys(t.shortages)) {
 		all = append(all, t.shortages[key].alerts...)
 	}
-	return all
+	return append(all, t.hosts.Shortages(now)...)
 }
 
 // JudgeShortages is [services.Alerts.JudgeShortages]. It has no effect while this instance is cut off, or has just been.

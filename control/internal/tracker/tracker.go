@@ -40,9 +40,11 @@ type Tracker struct {
 	store      fleet.StoreWatch
 	services   services.Alerts
 	shortages  map[string]shortageReport // by role and id of the part
-	trouble    *fleet.StoreTrouble       // why the store takes no changes; nil = it does
-	foreign    time.Time                 // last time an agent had accounts while the store had none; zero = never
-	isolated   bool                      // this instance is cut off and must not judge relays
+	relays     map[string]relayReport    // by id
+	hosts      services.Hosts
+	trouble    *fleet.StoreTrouble // why the store takes no changes; nil = it does
+	foreign    time.Time           // last time an agent had accounts while the store had none; zero = never
+	isolated   bool                // this instance is cut off and must not judge relays
 }
 
 // Advance runs the timers of the fleet, and returns the alerts that are due. It is to be called every Period.

@@ -80,7 +80,7 @@ func (t *Tracker) Overview(now time.Time) (v fleet.Overview, ok bool) {
 	t.mu.Lock()
 	defer t.mu.Unlock()
 	if t.fleet == nil {
-		return v, false
+		return fleet.Overview{Store: t.trouble}, false
 	}
 	v = t.fleet.Overview(now)
 	v.CutOff, v.Store = t.isolated, t.trouble

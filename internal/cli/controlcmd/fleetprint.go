@@ -45,6 +45,9 @@ func printFleet(out io.Writer, v fleet.Overview) error {
 	if err := printServices(out, v); err != nil {
 		return err
 	}
+	if err := printConditions(out, v); err != nil {
+		return err
+	}
 	if err := printPresentCosts(out, v); err != nil {
 		return err
 	}
@@ -87,6 +90,8 @@ func printFleet(out io.Writer, v fleet.Overview) error {
 		what := string(a.Type)
 		if a.Resource != "" {
 			what += " (" + shortageDetails(a.Alert) + ")"
+		} else if a.Key != "" {
+			what += " (" + a.Key + ")"
 		}
 		_, _ = fmt.Fprintf(out, "%s: %s since %s%s\n", topology.Printable(a.Name()), topology.Printable(what), a.At.UTC().Format(time.RFC3339), acknowledged)
 	}
@@ -111,7 +116,7 @@ func printFleet(out io.Writer, v fleet.Overview) error {
 		_, err := fmt.Fprintf(out, "\n%s. Current viewers stay. %s\n", topology.Printable(v.Headline()), topology.Printable(v.Store.Advice))
 		return err
 	}
-	_, err := fmt.Fprintf(out, "\n%s. Viewers are offered: %s\n", v.Headline(), list)
+	_, err := fmt.Fprintf(out, "\n%s. Viewers are offered: %s\n", topology.Printable(v.Headline()), list)
 	return err
 }
 

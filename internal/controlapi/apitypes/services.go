@@ -20,6 +20,7 @@ const (
 	MaxServiceURLs    = 8
 	MaxServiceText    = 500 // bytes of a URL or a reason
 	MaxServiceViewers = 100_000
+	MaxEncoding       = 1000
 )
 
 // ServiceReport is what a service tells the control API every two seconds.
@@ -30,6 +31,8 @@ type ServiceReport struct {
 	Version string   `json:"version,omitempty" maxLength:"500"`
 	Unready string   `json:"unready,omitempty" maxLength:"500" doc:"why it cannot do its work; absent = it can"`
 	Full    bool     `json:"full,omitempty" doc:"a transcoder takes no more broadcasts"`
+
+	Encoding []string `json:"encoding,omitempty" maxItems:"1000" doc:"paths of the broadcasts that a full transcoder is encoding"`
 
 	ScopeRev *uint64 `json:"scope_rev,omitempty" doc:"revision of the scope file in use; absent = it needs none"`
 	RulesRev *uint64 `json:"rules_rev,omitempty" doc:"revision of the streams that it knows; absent = it needs none"`
