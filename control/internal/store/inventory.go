@@ -35,7 +35,7 @@ func (s Inventory) Recordings(ctx context.Context, scope, of, after string, limi
 		r.First, r.Last = fromMs(first), fromMs(last)
 		return r, err
 	}, `SELECT id, archive, CASE WHEN owner = scope THEN '' ELSE owner END, broadcast, run, began_ms, live <> 0, first_ms, last_ms, bytes, ordered_by <> ''
-		FROM recordings WHERE (began_ms, id, archive) > ($1, $2, $3) AND `+where+` ORDER BY began_ms, id, archive LIMIT $4`, args...)
+		FROM recordings WHERE (began_ms, id, archive) > ($1, $2, $3) AND `+storedOnce+` AND `+where+` ORDER BY began_ms, id, archive LIMIT $4`, args...)
 	if err == nil {
 		err = s.markPublic(ctx, all)
 	}
@@ -53,7 +53,7 @@ func (s Inventory) Locate(ctx context.Context, id string) (r apitypes.ListedReco
 		err = scan(&archive, &r.Stream, &r.Broadcast, &r.Run, &live)
 		r.Live = r.Live || live
 		return archive, err
-	}, `SELECT archive, CASE WHEN owner = scope THEN '' ELSE owner END, broadcast, run, live <> 0 FROM recordings WHERE id = $1 AND ordered_by = ''`, id)
+	}, `SELECT archive, CASE WHEN owner = scope THEN '' ELSE owner END, broadcast, run, live <> 0 FROM recordings WHERE id = $1 AND ordered_by = '' AND `+notStale, id)
 	if err == nil && len(archives) == 0 {
 		err = ErrNotFound
 	}
@@ -69,7 +69,8 @@ func (s Inventory) Recorded(ctx context.Context, now time.Time, stopped map[stri
 		err = scan(&stream, &archive)
 		recorded[stream] = recorded[stream] || !stopped[archive]
 		return stream, err
-	}, `SELECT owner, archive FROM recordings JOIN archives ON archives.id = archive WHERE `+among+` AND live = 1 AND seen_ms > $2`, arg, toMs(now.Add(-silentAfter)))
+	}, `SELECT owner, archive FROM recordings JOIN archives ON archives.id = archive WHERE `+among+` AND live = 1 AND seen_ms > $2 AND role = `+roleOwn,
+		arg, toMs(now.Add(-silentAfter)))
 	return recorded, explain("read recordings", err)
 }
 
@@ -117,23 +118,25 @@ func markForDeletion(ctx context.Context, tx *sql.Tx, where string, arg any, by 
 	if _, err := tx.ExecContext(ctx, `UPDATE recordings SET ordered_by = $2 WHERE `+where, arg, by); err != nil {
 		return d, err
 	}
-	err = tx.QueryRowContext(ctx, `SELECT COUNT(*), COALESCE(CAST(SUM(bytes) AS BIGINT), 0) FROM recordings WHERE `+where, arg).Scan(&d.Runs, &d.Bytes)
+	err = tx.QueryRowContext(ctx, `SELECT COUNT(*), COALESCE(CAST(SUM(bytes) AS BIGINT), 0) FROM recordings WHERE (`+where+`) AND `+storedOnce, arg).
+		Scan(&d.Runs, &d.Bytes)
 	return d, err
 }
 
-// Archives returns those that have reported.
+// Archives returns those that have reported. A run that twins report counts for one of them.
 func (s Inventory) Archives(ctx context.Context) ([]apitypes.Archive, error) {
 	all, err := list(ctx, s.db.read, func(scan func(...any) error) (a apitypes.Archive, err error) {
 		var seen int64
 		err = scan(&a.ID, &a.Host, &seen, &a.Runs, &a.Bytes, &a.Deleting)
 		a.Seen = fromMs(seen)
 		return a, err
-	}, `SELECT a.id, host, seen_ms, COUNT(r.id), COALESCE(CAST(SUM(bytes) AS BIGINT), 0), COUNT(NULLIF(ordered_by, ''))
-		FROM archives AS a LEFT JOIN recordings AS r ON r.archive = a.id GROUP BY a.id, host, seen_ms ORDER BY a.id`)
+	}, `SELECT a.id, host, seen_ms, COUNT(recordings.id), COALESCE(CAST(SUM(bytes) AS BIGINT), 0), COUNT(NULLIF(ordered_by, ''))
+		FROM archives AS a LEFT JOIN recordings ON recordings.archive = a.id AND `+storedOnce+` GROUP BY a.id, host, seen_ms ORDER BY a.id`)
 	return all, explain("list archives", err)
 }
 
-// ForgetArchive drops an archive and the list of its recordings. One that still runs reports them again.
+// ForgetArchive drops an archive and the list of its recordings. One that still runs reports them again, and a twin keeps
+// them listed.
 func (s Inventory) ForgetArchive(ctx context.Context, id string) error {
 	return s.db.change(ctx, "forget archive", func(tx *sql.Tx) error {
 		if err := changed(tx.ExecContext(ctx, `DELETE FROM archives WHERE id = $1`, id)); err != nil {

@@ -27,7 +27,9 @@ const (
 func (s Inventory) Report(ctx context.Context, now time.Time, archive string, r apitypes.ArchiveReport) (orders apitypes.ArchiveOrders, err error) {
 	var seq, seen int64
 	var applied uint64
-	err = s.db.read.QueryRowContext(ctx, `SELECT seq, applied, seen_ms FROM archives WHERE id = $1 AND epoch = $2`, archive, r.Epoch).Scan(&seq, &applied, &seen)
+	// An archive that returns to stale rows has to begin a new epoch.
+	err = s.db.read.QueryRowContext(ctx, `SELECT seq, applied, seen_ms FROM archives WHERE id = $1 AND epoch = $2
+		AND NOT EXISTS (SELECT 1 FROM recordings WHERE archive = $1 AND role = `+roleStale+` AND epoch = $2)`, archive, r.Epoch).Scan(&seq, &applied, &seen)
 	if err != nil && !errors.Is(err, sql.ErrNoRows) {
 		return orders, explain("read archive", err)
 	}
@@ -100,6 +102,9 @@ func (s Inventory) save(ctx context.Context, tx *sql.Tx, now time.Time, archive 
 		return err
 	}
 	if err := lockTimelines(ctx, tx); err != nil {
+		return err
+	}
+	if err := s.standIn(ctx, tx, now, archive, r.Twins); err != nil {
 		return err
 	}
 	runs := withOwners(now, r, orders.Owners)
@@ -203,11 +208,12 @@ func (s Inventory) saveRuns(ctx context.Context, tx *sql.Tx, archive, epoch stri
 			}
 		}
 		rows[i] = []any{run.ID, archive, epoch, share.Account(run.Broadcast), run.Owner.ID, run.Broadcast, run.Run, run.Owner.Began,
-			flag(run.Live), toMs(run.First), toMs(run.Last), run.Bytes, by}
+			flag(run.Live), toMs(run.First), toMs(run.Last), run.Bytes, by, flag(run.OfTwin)}
 	}
-	return s.db.insertAll(ctx, tx, `recordings (id, archive, epoch, scope, owner, broadcast, run, began_ms, live, first_ms, last_ms, bytes, ordered_by)`,
+	return s.db.insertAll(ctx, tx, `recordings (id, archive, epoch, scope, owner, broadcast, run, began_ms, live, first_ms, last_ms, bytes, ordered_by, role)`,
 		`ON CONFLICT (id, archive) DO UPDATE SET epoch = excluded.epoch, owner = excluded.owner, live = excluded.live, first_ms = excluded.first_ms,
-		last_ms = excluded.last_ms, bytes = excluded.bytes, ordered_by = COALESCE(NULLIF(recordings.ordered_by, ''), excluded.ordered_by)`, rows)
+		last_ms = excluded.last_ms, bytes = excluded.bytes, role = excluded.role,
+		ordered_by = COALESCE(NULLIF(recordings.ordered_by, ''), excluded.ordered_by)`, rows)
 }
 
 // targets returns the ids by which an order can name a run.

@@ -14,7 +14,7 @@ const (
 	// storagePeriod is the interval at which the size of recordings is sampled.
 	storagePeriod = 10 * time.Minute
 	// runSizes has a row for each recording. One that several archives have counts once.
-	runSizes = `SELECT scope, owner, MIN(began_ms) AS began_ms, MAX(bytes) AS bytes FROM recordings WHERE ordered_by = ''`
+	runSizes = `SELECT scope, owner, MIN(began_ms) AS began_ms, MAX(bytes) AS bytes FROM recordings WHERE ordered_by = '' AND ` + notStale
 	perRun   = ` GROUP BY scope, owner, id`
 )
 

@@ -99,7 +99,7 @@ func (s Inventory) SetPublic(ctx context.Context, now time.Time, id string, publ
 	return s.db.change(ctx, "change recording", func(tx *sql.Tx) error {
 		var owner string
 		var live bool
-		err := tx.QueryRowContext(ctx, `SELECT owner, live <> 0 FROM recordings WHERE id = $1 ORDER BY live DESC LIMIT 1`, id).Scan(&owner, &live)
+		err := tx.QueryRowContext(ctx, `SELECT owner, live <> 0 FROM recordings WHERE id = $1 AND `+notStale+` ORDER BY live DESC LIMIT 1`, id).Scan(&owner, &live)
 		if err != nil {
 			return err
 		}
@@ -233,7 +233,7 @@ func (s *database) publicRecordings(ctx context.Context, q querier, where string
 	}, `SELECT recordings.id, owner, MIN(began_ms), MAX(last_ms), MAX(live) <> 0,
 			MAX(CASE WHEN streams.public = 0 THEN COALESCE(private_ms, 0) END), MAX(recording_choices.public), MAX(at_ms)
 		FROM streams JOIN recordings ON owner = streams.id LEFT JOIN recording_choices ON recording_choices.id = recordings.id
-		WHERE `+where+` GROUP BY recordings.id, owner ORDER BY MIN(began_ms) DESC, recordings.id`, args...)
+		WHERE `+notStale+` AND `+where+` GROUP BY recordings.id, owner ORDER BY MIN(began_ms) DESC, recordings.id`, args...)
 	if err != nil || len(all) == 0 {
 		return nil, err
 	}

@@ -43,8 +43,8 @@ func firstBackup(t *testing.T, name string) []byte {
 	return b
 }
 
-// null is a column without a value, such as one that a later schema added.
-var null = regexp.MustCompile(`"[a-z_]+":null,?`)
+// null is a column without a value or with its default, such as one that a later schema added.
+var null = regexp.MustCompile(`("[a-z_]+":null|"role":0),?`)
 
 // rows are those of a backup, without the revisions, which rise when it is restored.
 func rows(backup []byte) (all []string) {

@@ -15,6 +15,7 @@ type ArchiveReport struct {
 	Runs     []ReportedRun `json:"runs,omitempty" maxItems:"500" doc:"new or changed"`
 	Gone     []string      `json:"gone,omitempty" maxItems:"500" doc:"ids of recordings that it no longer has"`
 	Complete bool          `json:"complete,omitempty" doc:"with this report, the epoch has named all recordings"`
+	Twins    []string      `json:"twins,omitempty" maxItems:"16" doc:"ids of the archives whose recordings it serves too"`
 
 	_ struct{} `additionalProperties:"true"` // a newer archive may say more
 }
@@ -37,6 +38,7 @@ type ReportedRun struct {
 	Owner   RunOwner  `json:"owner"`
 	// Timelines is nil in the reports of 0.4.0, and empty for a run that has yet to join one.
 	Timelines []TimelinePart `json:"timelines,omitzero" required:"false" maxItems:"100" doc:"its part in each timeline; absent = the archive reports none"`
+	OfTwin    bool           `json:"of_twin,omitempty" doc:"a twin has recorded it, and the archive serves it from the bucket"`
 
 	_ struct{} `additionalProperties:"true"`
 }
