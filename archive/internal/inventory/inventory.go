@@ -129,6 +129,7 @@ func (e *Epoch) Report() apitypes.ArchiveReport {
 			now := describe(id, run)
 			r.Runs = append(r.Runs, apitypes.ReportedRun{
 				RunSummary: now.RunSummary, Timelines: now.parts, Started: run.Started().UTC(), Owner: apitypes.RunOwner(run.Provenance().Owner),
+				OfTwin: run.Twin() != "",
 			})
 		}
 	}

@@ -27,6 +27,12 @@ type follower struct {
 	cameBack  time.Time  // when the name last came on the air after nobody had it; zero = unknown
 	lastRun   *store.Run // of the last recording that had frames
 	lastFrame time.Time  // when that stored its last
+
+	tookOver bool // the present recording has begun right after that of a twin
+}
+
+func (r *Recorder) newFollower(name string) *follower {
+	return &follower{Recorder: r, name: name, log: r.cfg.Log.With("broadcast", name)}
 }
 
 // current returns the source, and a channel that is closed when it has another broadcast or owner.
@@ -53,8 +59,12 @@ func (f *follower) follow(ctx context.Context) {
 			}
 			continue
 		}
+		if !f.awaitTurn(ctx, changed) {
+			continue
+		}
 		began := time.Now()
-		err := (&recording{follower: f, source: s, renumbered: renumbered}).run(ctx, changed)
+		err := (&recording{follower: f, source: s, renumbered: renumbered, turn: turn{began: began}}).run(ctx, changed)
+		f.rest()
 		if renumbered = errors.Is(err, errRenumbered); time.Since(began) > Patience {
 			failures = 0
 		}
@@ -63,6 +73,9 @@ func (f *follower) follow(ctx context.Context) {
 		case err == nil:
 			f.endRuns(ctx, nil)
 		case errors.Is(err, errDeleted):
+			continue
+		case errors.Is(err, errBeaten):
+			f.endRuns(ctx, nil)
 			continue
 		case errors.Is(err, errNoRoom):
 			f.giveWay(ctx)
@@ -82,7 +95,7 @@ func (f *follower) follow(ctx context.Context) {
 
 // awaitReturn gives the publisher of an open run time to come back. It reports false if the run is to end.
 func (f *follower) awaitReturn(ctx context.Context, changed <-chan struct{}) bool {
-	if run := f.cfg.Store.Run(f.name, ""); run == nil || run.Ended() {
+	if run := f.cfg.Store.Run(f.name, ""); run == nil || run.Ended() || run.Twin() != "" {
 		return false
 	}
 	const step = time.Second
@@ -104,26 +117,36 @@ func (f *follower) awaitReturn(ctx context.Context, changed <-chan struct{}) boo
 // pause notes in the open runs of the name that what follows is not to be fetched later.
 func (f *follower) pause() {
 	for _, run := range f.cfg.Store.Runs(f.name) {
-		if !run.Ended() {
+		if !run.Ended() && run.Twin() == "" {
 			_ = run.EditProvenance(func(p *store.Provenance) { p.Paused = true }) // the store logs its errors
 			f.log.Info("recording switched off", "run", run.ID)
 		}
 	}
 }
 
-// endRuns ends the runs of the name, except the one that takes over; nil = none does.
+// endRuns ends the runs of the name, except the one that takes over; nil = none does, and those of twins go on.
 func (f *follower) endRuns(ctx context.Context, next *store.Run) {
-	end := (*store.Run).Replaced
-	if next == nil {
-		end = (*store.Run).End
-	}
 	for _, run := range f.cfg.Store.Runs(f.name) {
-		if run != next && unfinished(run) {
-			_ = end(run) // the store has logged it, and saves it with the next pass of retention
-			f.closeSpan(ctx, run, next == nil)
-			f.log.Info("recording ended", "run", run.ID, "bytes", run.Extent().Bytes)
+		if run != next && unfinished(run) && (next != nil || run.Twin() == "") {
+			f.endRun(ctx, run, next == nil)
 		}
 	}
+}
+
+// endRun ends a run and its span. offAir says that no other run follows.
+func (f *follower) endRun(ctx context.Context, run *store.Run, offAir bool) {
+	end := run.Replaced
+	if offAir {
+		end = run.End
+	}
+	_ = end() // the store has logged it, and saves it with the next pass of retention
+	f.closeSpan(ctx, run, offAir)
+	if run.Twin() == "" {
+		f.log.Info("recording ended", "run", run.ID, "bytes", run.Extent().Bytes)
+		return
+	}
+	f.log.Warn("recording of a twin was cut off; it ends with what the bucket has", "twin", run.Twin(), "run", run.ID, "bytes", run.Extent().Bytes)
+	f.cfg.Changed(run)
 }
 
 // retire removes the follower, unless the name is on the air again.

@@ -26,7 +26,7 @@ func (r *recording) identify(ctx context.Context) string {
 		return id
 	}
 	last := r.cfg.Store.Run(r.name, "")
-	if last == nil || r.renumbered || !r.mayContinue(last) || last.Publisher() != r.source.publisher && last.Publisher() != 0 && r.source.publisher != 0 {
+	if last == nil || last.Twin() != "" || r.renumbered || !r.mayContinue(last) || last.Publisher() != r.source.publisher && last.Publisher() != 0 && r.source.publisher != 0 {
 		return replay.NewRun(time.Now())
 	}
 	ctx, cancel := context.WithTimeout(ctx, proofTimeout)

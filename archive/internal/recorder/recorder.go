@@ -42,6 +42,8 @@ type Config struct {
 	Informed func() bool
 	// Begun is called when a run begins or continues. again says that it had ended.
 	Begun func(run *store.Run, again bool)
+	// Changed is called when the recorder has ended a twin's run, or has changed or deleted its own because of a twin.
+	Changed func(run *store.Run)
 	// Read returns the replay of a run, which need not be announced.
 	Read func(*store.Run) (replay *moq.Broadcast, release func())
 	Log  *slog.Logger
@@ -54,6 +56,8 @@ type Recorder struct {
 	fetches    *quota.Semaphore // see fetchLimit
 	trackQuota *quota.Quota
 	repeats    throttle.Lines
+	claims     *claims // nil = the archive has no twins
+	orphans    orphans
 
 	recording   atomic.Int64
 	refused     atomic.Int64 // by MaxBroadcasts
@@ -72,6 +76,9 @@ func New(cfg Config) *Recorder {
 		places: share.New[string](int64(cfg.MaxBroadcasts)), trackQuota: quota.New(int64(cfg.MaxTracks)),
 	}
 	r.trackQuota.NoteIn(cfg.Shortages, "tracks")
+	if tag := cfg.Store.Tag(); tag != "" {
+		r.claims, r.orphans.since = newClaims(cfg.Origin, tag, cfg.Store.TwinTags()), make(map[*store.Run]time.Time)
+	}
 	return r
 }
 
@@ -118,12 +125,13 @@ func sourceOf(ev moq.Event) source {
 
 // Run records until ctx ends. It leaves the runs open, so that the next process can continue them.
 func (r *Recorder) Run(ctx context.Context) {
+	defer r.startTwins(ctx)()
 	var work sync.WaitGroup
 	defer work.Wait()
 	offer := func(name string, s source) []string {
 		return r.offer(name, s, func(f *follower) { work.Go(func() { f.follow(ctx) }) })
 	}
-	for _, run := range r.cfg.Store.All() {
+	for _, run := range r.cfg.Store.Own() {
 		if unfinished(run) {
 			offer(run.Broadcast, source{})
 		}
@@ -178,7 +186,7 @@ func (r *Recorder) offer(name string, s source, start func(*follower)) (refused 
 	}
 	f := r.followers[name]
 	if f == nil {
-		f = &follower{Recorder: r, name: name, log: r.cfg.Log.With("broadcast", name)}
+		f = r.newFollower(name)
 		r.followers[name] = f
 		start(f)
 	}

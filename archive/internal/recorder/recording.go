@@ -65,6 +65,8 @@ type recording struct {
 	room     *quota.Lease // see reserve
 	reserved int64
 	heard    atomic.Int64 // when its copies last stored a frame, in Unix ns
+	entering atomic.Bool  // the run is waiting for its span
+	turn     turn
 
 	work    sync.WaitGroup
 	newsc   chan catalogNews
@@ -122,6 +124,9 @@ func (r *recording) run(ctx context.Context, changed <-chan struct{}) error {
 			if r.target.Deleted() {
 				return errDeleted
 			}
+			if err := r.defend(ctx, now); err != nil {
+				return err
+			}
 			r.advance(now)
 		case <-changed:
 			var next source
@@ -177,7 +182,7 @@ func (r *recording) begin(ctx context.Context, changed <-chan struct{}) error {
 	}
 	r.applyCatalogs(ctx)
 	r.startAPIEvents(ctx)
-	r.work.Go(func() { r.enter(ctx) })
+	r.startEntering(ctx, r.source)
 	r.cfg.Begun(r.target, r.again)
 	return nil
 }

@@ -36,19 +36,21 @@ func (r *recording) mayContinue(run *store.Run) bool {
 }
 
 // open continues or begins the run that the publisher knows by an id. If a run of that id is another owner's or was deleted, the
-// new one gets a suffix: caches must never take one for the other.
+// new one gets a suffix: caches must never take one for the other. So does each run that a twin could record under the same id.
 func (r *recording) open(id string) (*store.Run, error) {
 	now, rule, s := time.Now(), r.source.rule, r.cfg.Store
 	deleted := r.cfg.Deleted(r.name, "") // of any run, since a standby has the same show
 	late := r.source.precedes(rule.Since) || r.source.precedes(deleted)
 	runs := slices.DeleteFunc(s.Runs(r.name), func(run *store.Run) bool { return SourceID(run) != id })
-	if len(runs) > 0 && r.mayContinue(runs[len(runs)-1]) {
+	continued := len(runs) > 0 && r.mayContinue(runs[len(runs)-1])
+	if continued && runs[len(runs)-1].Twin() == "" {
 		return r.resume(runs[len(runs)-1], late, deleted)
 	}
 	p := store.Provenance{Owner: rule.Owner}
-	if len(runs) > 0 || s.Run(r.name, id) != nil || !r.cfg.Deleted(r.name, id).IsZero() {
-		suffix := "_" + strconv.FormatInt(now.UnixMilli(), 36)
-		p.Source, id, late = id, id[:min(len(id), replay.MaxRun-len(suffix))]+suffix, true
+	taken := !continued && (len(runs) > 0 || s.Run(r.name, id) != nil || !r.cfg.Deleted(r.name, id).IsZero())
+	if taken || s.Tag() != "" && catalog.Run(r.catalogs) != "" {
+		suffix := "_" + strconv.FormatInt(now.UnixMilli(), 36) + s.Tag() // readers take the highest for the newest
+		p.Source, id, late = id, id[:min(len(id), replay.MaxRun-len(suffix))]+suffix, late || taken
 	}
 	if late {
 		p.Resumed = now.UnixMilli()

@@ -24,6 +24,8 @@ import (
 // closeTimeout bounds the reads that close a span. The next run waits for them.
 const closeTimeout = 5 * time.Second
 
+var errTwinOnAir = errors.New("the timeline ends with a span that another archive has yet to close or continue")
+
 // join decides which timeline the run belongs to. previous was on the air before it, and may be the same run; nil = none was.
 func (r *recording) join(previous *store.Run) {
 	run := r.target
@@ -47,20 +49,26 @@ func (r *recording) join(previous *store.Run) {
 // continues reports whether the run goes on with the show of another.
 func (r *recording) continues(previous *store.Run) bool {
 	silence := previous.Silence(r.target.Now())
-	return r.mayContinue(previous) && (silence <= timeline.MaxBreak || len(r.target.Spans()) > 0)
+	// The bucket may lack more of a twin's run than the last seconds, so its silence can be shorter than it looks.
+	handedOver := previous.Twin() != "" && (SourceID(previous) == SourceID(r.target) || r.tookOver && previous.CutOff())
+	return r.mayContinue(previous) && (silence <= timeline.MaxBreak || len(r.target.Spans()) > 0 || handedOver)
 }
 
 func (f *follower) spans(run *store.Run) []timeline.Span {
 	return f.cfg.Store.Timeline(f.name, run.TimelineID())
 }
 
-// enter gives a live run its span, as soon as its media and its index allow.
-func (r *recording) enter(ctx context.Context) {
-	for failures := 1; r.openSpan(ctx, r.target, r.source) != nil; failures++ {
-		if timing.Sleep(ctx, backoff.After(failures, minRetry, maxRetry)) != nil {
-			return
+// startEntering gives a live run its span, as soon as its media and its index allow.
+func (r *recording) startEntering(ctx context.Context, live source) {
+	r.entering.Store(true)
+	r.work.Go(func() {
+		defer r.entering.Store(false)
+		for failures := 1; r.openSpan(ctx, r.target, live) != nil; failures++ {
+			if timing.Sleep(ctx, backoff.After(failures, minRetry, maxRetry)) != nil {
+				return
+			}
 		}
-	}
+	})
 }
 
 // openSpan adds and numbers the span of a run, as far as that has not been done. Without a live source it reads the recording.
@@ -74,6 +82,11 @@ func (f *follower) openSpan(ctx context.Context, run *store.Run, live source) er
 	if s.Run == run.ID && s.HLS != nil {
 		return nil
 	}
+	previous := f.cfg.Store.Run(f.name, s.Run)
+	afterTwin := previous != nil && previous.Twin() != run.Twin()
+	if afterTwin && (s.Open || run.Twin() != "") {
+		return errTwinOnAir
+	}
 	recorded, release := f.cfg.Read(run)
 	defer release()
 	if s.Run == run.ID {
@@ -84,6 +97,9 @@ func (f *follower) openSpan(ctx context.Context, run *store.Run, live source) er
 		if err != nil {
 			return err
 		}
+		if afterTwin {
+			run.Follow(s)
+		}
 		s = s.Next(run.ID, SourceID(run), entry, from)
 		_ = run.PutSpan(s)
 	}
@@ -92,6 +108,9 @@ func (f *follower) openSpan(ctx context.Context, run *store.Run, live source) er
 
 // takeover describes how a run follows the last span of its timeline.
 func (f *follower) takeover(run *store.Run, last timeline.Span) (t splice.Takeover) {
+	if last.Source == SourceID(run) && f.ofTwin(last) { // the timestamps tell where it has to go on
+		return splice.Takeover{Floor: last.To}
+	}
 	if own, ok := timeline.Last(run.Spans(), nil); ok {
 		t.Floor = own.To
 		t.LeftOut = func(err error) { f.warn("frames left out of the timeline", "", err) }
@@ -112,6 +131,11 @@ func (f *follower) takeover(run *store.Run, last timeline.Span) (t splice.Takeov
 		t.Since = time.Now().Add(time.Duration(max(ended, resumed)-now) * time.Millisecond)
 	}
 	return t
+}
+
+func (f *follower) ofTwin(s timeline.Span) bool {
+	run := f.cfg.Store.Run(f.name, s.Run)
+	return run != nil && run.Twin() != ""
 }
 
 // mediaTracks returns the names of the video tracks in a run's catalogs, and then those of the audio.
@@ -157,13 +181,18 @@ func indexedCatalog(ctx context.Context, recorded feed.Source) (hlsindex.Catalog
 
 // closeSpan closes the span of a run that has just ended. offAir says that no other run follows.
 func (f *follower) closeSpan(ctx context.Context, run *store.Run, offAir bool) {
+	if run.Superseded() {
+		closed, _ := timeline.Last(run.Spans(), nil)
+		_ = run.PutSpan(closed) // so it stays closed if the twin's run is deleted
+		return
+	}
 	ctx, cancel := context.WithTimeout(context.WithoutCancel(ctx), closeTimeout)
 	defer cancel()
 	if err := f.openSpan(ctx, run, source{}); errors.Is(err, context.DeadlineExceeded) { // otherwise it has nothing new
 		f.warn("run left out of the timeline", "", err)
 	}
 	s, ok := timeline.Last(f.spans(run), nil)
-	if !ok {
+	if !ok || s.Run != run.ID && (run.Twin() != "" || f.ofTwin(s)) {
 		return
 	}
 	if s.Ended = offAir || s.Ended && s.Run != run.ID; s.Run == run.ID {

@@ -29,6 +29,8 @@ const (
 	Handover = time.Minute
 	// maxReads bounds the reads of the store at a time; others wait.
 	maxReads = 256
+	// standbyCost is the price of a twin's run, so that relays read it here only if that twin does not announce it.
+	standbyCost = 10_000_000
 )
 
 // ErrTooMany is the error of Open at MaxEnded.
@@ -96,6 +98,21 @@ func (p *Publisher) Review() { p.review(time.Now()) }
 
 func (p *Publisher) withheld(run *store.Run) bool {
 	return run.Deleted() || p.Withheld != nil && p.Withheld(run)
+}
+
+// leftToTwin reports whether a twin is recording the run. Only that has its newest groups.
+func leftToTwin(run *store.Run) bool { return run.Twin() != "" && !run.Ended() }
+
+// Consider announces a run if it needs no opening, and withdraws it if it is deleted or a twin has resumed it.
+func (p *Publisher) Consider(run *store.Run) {
+	lingers := len(p.lingering(time.Now(), []*store.Run{run})) > 0
+	p.mu.Lock()
+	defer p.mu.Unlock()
+	if s := p.replays[run]; s != nil && (run.Deleted() || leftToTwin(run)) {
+		p.withdrawLocked(s)
+	} else if lingers {
+		p.announceLocked(run)
+	}
 }
 
 // lingering returns the runs that are announced without having been opened.
@@ -225,9 +242,13 @@ func (p *Publisher) Open(run *store.Run) (path string, err error) {
 }
 
 func (p *Publisher) announceLocked(run *store.Run) *source {
-	if p.replays[run] == nil && !p.stopped && !p.withheld(run) {
+	if p.replays[run] == nil && !p.stopped && !p.withheld(run) && !leftToTwin(run) {
 		s := p.newSource(run)
-		s.announcement = p.origin.Publish(replay.Path(run.Broadcast, run.ID), s.broadcast)
+		var cost uint64
+		if run.Twin() != "" {
+			cost = standbyCost
+		}
+		s.announcement = p.origin.PublishAt(replay.Path(run.Broadcast, run.ID), s.broadcast, cost)
 		p.replays[run] = s
 	}
 	return p.replays[run]

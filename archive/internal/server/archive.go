@@ -85,9 +85,16 @@ func New(ctx context.Context, cfg conf.Config, log *slog.Logger) (*Server, error
 }
 
 func storeOptions(ctx context.Context, cfg conf.Config, log *slog.Logger) (opts store.Options, err error) {
-	if opts.Log = log; cfg.S3.URL != "" {
-		opts.Bucket, err = bucket.New(ctx, cfg.S3)
+	opts.Log = log
+	if cfg.S3.URL == "" {
+		return opts, nil
 	}
+	opts.Bucket, err = bucket.New(ctx, cfg.S3)
+	if err != nil {
+		return opts, err
+	}
+	opts.Tag = cfg.S3.Tag()
+	opts.Twins, err = twinBuckets(ctx, cfg.S3)
 	return opts, err
 }
 
@@ -120,7 +127,8 @@ func newServer(ctx context.Context, cfg conf.Config, l link, origin *moq.Origin,
 	s.recorder = recorder.New(recorder.Config{
 		Origin: origin, Store: s.store, Rule: s.rule, Deleted: s.notes.deleted, Tracks: cfg.Record.Tracks,
 		MaxBroadcasts: cfg.Record.MaxBroadcasts, MaxTracks: memory.Tracks, Shortages: &s.shortages,
-		Informed: func() bool { return s.link.Ready() == nil && s.rules.Load() != nil }, Begun: s.begun, Read: s.replays.Read, Log: log,
+		Informed: func() bool { return s.link.Ready() == nil && s.rules.Load() != nil }, Begun: s.begun, Changed: s.changed,
+		Read: s.replays.Read, Log: log,
 	})
 	if err := s.loadRules(cfg.API); err != nil {
 		return nil, err
@@ -206,6 +214,7 @@ func (s *Server) Run(ctx context.Context) error {
 	support.Go(func() { s.store.Upload(lasting) })
 	support.Go(func() { s.gate.Run(lasting) })
 	work.Go(func() { s.pusher.Run(ctx) })
+	work.Go(func() { s.followTwins(ctx) })
 	s.awaitAPI()
 	s.serving.Store(true)
 	work.Go(func() { s.recorder.Run(ctx) })

@@ -183,6 +183,10 @@ func (s *Server) clip(w http.ResponseWriter, r *http.Request) {
 		s.refuseClip(w, err)
 		return
 	}
+	if !q.from.FromEnd && !q.to.FromEnd { // those count from what is there
+		_ = http.NewResponseController(w).SetWriteDeadline(time.Now().Add(requestTimeout + source.Last().Lag()))
+		awaitUpload(r.Context(), source, req.To)
+	}
 	// Players ask for a file many times, by ranges. So a span that still grows or moves gets an address at which it does not.
 	if _, end := source.Extent(); source.Growing && (req.To > end+time.Millisecond || q.from.FromEnd || q.to.FromEnd) {
 		if req.From >= end || req.To <= 0 {

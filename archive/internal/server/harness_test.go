@@ -66,6 +66,7 @@ type rig struct {
 	cfg    conf.Config
 	log    *testlog.Log
 	stop   func()
+	bucket store.Options // only its fields about buckets
 
 	syncTime atomic.Int64 // how long each sync takes, in ns
 
@@ -76,7 +77,13 @@ type rig struct {
 // newRig starts an archive that records all broadcasts and the track "data", and lets everybody rewind.
 func newRig(t *testing.T, change ...func(*conf.Config)) *rig {
 	t.Helper()
-	r := &rig{t: t, origin: moq.NewOrigin(1, moq.NewCache(64<<20)), cfg: conf.Default(), log: new(testlog.Log)}
+	return newRigOn(t, moq.NewOrigin(1, moq.NewCache(64<<20)), store.Options{}, change...)
+}
+
+// newRigOn is newRig with an origin and buckets.
+func newRigOn(t *testing.T, origin *moq.Origin, bucket store.Options, change ...func(*conf.Config)) *rig {
+	t.Helper()
+	r := &rig{t: t, origin: origin, bucket: bucket, cfg: conf.Default(), log: new(testlog.Log)}
 	r.link = &fakeLink{origin: r.origin}
 	r.cfg.Folder, r.cfg.Record.Broadcasts, r.cfg.Record.Tracks = t.TempDir(), []string{"**"}, []string{"data"}
 	r.cfg.Auth.Public, r.cfg.Retention.MinFree.Percent = []string{"**/.rewind/*"}, 0
@@ -95,7 +102,9 @@ func newRig(t *testing.T, change ...func(*conf.Config)) *rig {
 func (r *rig) start() {
 	r.t.Helper()
 	var err error
-	r.Server, err = newServer(r.t.Context(), r.cfg, r.link, r.origin, store.Options{Log: r.log.Logger(), Sync: r.sync})
+	opts := r.bucket
+	opts.Log, opts.Sync = r.log.Logger(), r.sync
+	r.Server, err = newServer(r.t.Context(), r.cfg, r.link, r.origin, opts)
 	check(r.t, err)
 	ctx, cancel := context.WithCancel(context.Background())
 	done, s := make(chan error), r.Server

@@ -67,6 +67,7 @@ func (r *reporter) exchange(ctx context.Context, send apilink.SendInventory) err
 	}
 	r.quietUntil = time.Time{}
 	report.Host, _ = os.Hostname() // it is optional
+	report.Twins = r.store.TwinIDs()
 	orders, err := send(ctx, apitypes.Inventory{Archive: r.store.ID(), Report: report})
 	if err != nil {
 		return err

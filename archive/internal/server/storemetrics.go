@@ -7,9 +7,17 @@ var storeMetrics = []Metric{
 	counter("frames_total", "Frames that were stored.", func(s *Server) *atomic.Uint64 { return &s.store.Counters.Frames }),
 	counter("written_bytes_total", "Bytes of records that were stored.", func(s *Server) *atomic.Uint64 { return &s.store.Counters.Bytes }),
 	counter("lost_groups_total", "Groups that stay missing or cut.", func(s *Server) *atomic.Uint64 { return &s.store.Counters.Lost }),
-	gauge("stored_bytes", "Size of all recordings, on the disk and in the bucket.", func(s *Server) (bytes int64) {
-		for _, run := range s.store.All() {
+	gauge("stored_bytes", "Size of all recordings, on the disk and in the bucket, except those of twins.", func(s *Server) (bytes int64) {
+		for _, run := range s.store.Own() {
 			bytes += run.Size()
+		}
+		return bytes
+	}),
+	gauge("twin_bytes", "Size of the recordings of twins that are served from the bucket.", func(s *Server) (bytes int64) {
+		for _, run := range s.store.All() {
+			if run.Twin() != "" {
+				bytes += run.Size()
+			}
 		}
 		return bytes
 	}),

@@ -18,6 +18,9 @@ var ErrDeleted = errors.New("the recording was deleted")
 // needs neither free space nor the bucket. The next Retain removes the files, and until then Begin refuses the run's id with
 // ErrDeleted. It is no error if the run is gone already.
 func (s *Store) Delete(ctx context.Context, run *Run, by string) error {
+	if run.twin != nil {
+		return run.twin.delete(ctx, run, retention.Order, by)
+	}
 	for _, lock := range []semaphore{s.layout, run.file.saving} {
 		if err := lock.wait(ctx); err != nil {
 			return err
@@ -36,25 +39,25 @@ func (s *Store) Delete(ctx context.Context, run *Run, by string) error {
 	return s.writeFailed(s.files.syncFolder(run.key))
 }
 
-// queueErase marks a run that has a tombstone as deleted, and wakes those who wait for it.
-func (s *Store) queueErase(r *Run) {
+// markDeleted marks a run as deleted, and wakes those who wait for it.
+func (r *Run) markDeleted() {
 	r.deleted.Store(true)
 	r.update(func() { r.state.Ended = true })
 	for _, t := range r.Tracks() {
 		t.update(func() { t.state.Ended = true })
 	}
+}
+
+// queueErase has the files of a run that has a tombstone removed.
+func (s *Store) queueErase(r *Run) {
+	r.markDeleted()
 	s.mu.Lock()
 	s.erasing[r.key] = r
 	s.mu.Unlock()
 	s.wake()
 }
 
-func (s *Store) wake() {
-	select {
-	case s.duec <- struct{}{}:
-	default:
-	}
-}
+func (s *Store) wake() { signal(s.duec) }
 
 // Due receives when Retain has work that should not wait.
 func (s *Store) Due() <-chan struct{} { return s.duec }
@@ -102,11 +105,14 @@ func (s *Store) erasingBytes() (bytes int64) {
 // eraseDeleted removes the files of the runs that have a tombstone.
 func (s *Store) eraseDeleted(ctx context.Context) {
 	runs := slices.DeleteFunc(s.erasingRuns(), func(r *Run) bool { return r.writes.Load() > 0 || s.deleteFailed(ctx, s.eraseTracks(r.key)) })
-	s.removeEach(ctx, runs, (*Run).erase)
+	removeEach(ctx, s, runs, (*Run).erase)
+	for _, w := range s.twins {
+		w.eraseDeleted(ctx)
+	}
 }
 
 func (r *Run) erase(ctx context.Context) error {
-	if err := r.store.eraseRemote(ctx, r.key); err != nil {
+	if err := r.store.files.eraseRemote(ctx, r.key); err != nil {
 		return err
 	}
 	return r.store.eraseTombstone(r.key)
@@ -122,8 +128,8 @@ func (s *Store) eraseTracks(key string) error {
 }
 
 // eraseRemote removes a run from the bucket. The tombstone lets a new folder finish that if this machine is lost.
-func (s *Store) eraseRemote(ctx context.Context, key string) error {
-	b, tombstone := s.files.bucket, key+"/"+tombstoneFile
+func (f *files) eraseRemote(ctx context.Context, key string) error {
+	b, tombstone := f.bucket, key+"/"+tombstoneFile
 	if b == nil {
 		return nil
 	}
@@ -131,10 +137,10 @@ func (s *Store) eraseRemote(ctx context.Context, key string) error {
 	if err := b.Delete(ctx, key+"/"+runFile); err != nil {
 		return err
 	}
-	tracks, err := s.remoteFolders(ctx, key)
+	tracks, err := f.remoteFolders(ctx, key)
 	for _, name := range tracks {
 		if err == nil {
-			err = s.eraseRemoteTrack(ctx, key+"/"+name)
+			err = f.eraseRemoteTrack(ctx, key+"/"+name)
 		}
 	}
 	if err != nil {
@@ -143,17 +149,17 @@ func (s *Store) eraseRemote(ctx context.Context, key string) error {
 	return b.Delete(ctx, tombstone)
 }
 
-func (s *Store) eraseRemoteTrack(ctx context.Context, key string) error {
-	pages, err := s.remoteFolders(ctx, key)
+func (f *files) eraseRemoteTrack(ctx context.Context, key string) error {
+	pages, err := f.remoteFolders(ctx, key)
 	for _, name := range pages {
 		if err == nil {
-			err = s.files.removeRemote(ctx, key+"/"+name)
+			err = f.removeRemote(ctx, key+"/"+name)
 		}
 	}
 	if err != nil {
 		return err
 	}
-	return s.files.removeRemote(ctx, key)
+	return f.removeRemote(ctx, key)
 }
 
 func (s *Store) eraseTombstone(key string) error {

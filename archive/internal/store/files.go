@@ -39,7 +39,7 @@ type Entry struct {
 
 // files is the folder of an archive, and its bucket. A file is read from the disk if it is there.
 type files struct {
-	root     *os.Root // refuses any path that leaves the folder
+	root     *os.Root // refuses any path that leaves the folder; nil = there is only the bucket, that of a twin
 	bucket   Bucket   // nil = none
 	sync     func(*os.File) error
 	readOnly bool      // repairs stay in memory
@@ -48,6 +48,9 @@ type files struct {
 
 // read returns up to length bytes of a file from offset on.
 func (f *files) read(ctx context.Context, key string, offset, length int64) ([]byte, error) {
+	if f.root == nil {
+		return f.bucket.Get(ctx, key, offset, length)
+	}
 	data, err := f.readLocal(key, offset, length)
 	if errors.Is(err, fs.ErrNotExist) && f.bucket != nil {
 		return f.bucket.Get(ctx, key, offset, length)
@@ -90,6 +93,9 @@ func (f *files) listLocal(key string) ([]fs.DirEntry, error) {
 
 // localChunks lists the chunks of a page that are on the disk.
 func (f *files) localChunks(key string) (chunks []Entry, err error) {
+	if f.root == nil {
+		return nil, nil
+	}
 	entries, err := f.listLocal(key)
 	for _, e := range entries {
 		if info, err := e.Info(); err == nil && isChunk(e.Name(), e.IsDir()) { // else it has just moved to the bucket

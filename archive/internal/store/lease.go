@@ -56,6 +56,7 @@ func (l *lease) Put(ctx context.Context, key string, content *io.SectionReader, 
 	if err := l.ensure(ctx); err != nil {
 		return err
 	}
+	defer l.store.journal.note(key) // a request that has failed may have had its effect
 	return l.Bucket.Put(ctx, key, content, replace)
 }
 
@@ -64,6 +65,7 @@ func (l *lease) Delete(ctx context.Context, key string) error {
 	if err := l.ensure(ctx); err != nil {
 		return err
 	}
+	defer l.store.journal.note(key)
 	return l.Bucket.Delete(ctx, key)
 }
 

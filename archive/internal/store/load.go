@@ -27,7 +27,7 @@ func (s *Store) load(ctx context.Context) error {
 		return err
 	}
 	for _, broadcast := range broadcasts {
-		if broadcast == "lost+found" { // the folder is a file system of its own
+		if broadcast == twinsFolder || broadcast == "lost+found" { // the folder may be a file system of its own
 			continue
 		}
 		ids, err := s.folders(broadcast)
@@ -62,10 +62,10 @@ func (s *Store) numberBoot() {
 	s.boot++
 }
 
-// pages yields the pages of all tracks. It holds no lock meanwhile.
+// pages yields the pages of all tracks that this archive has recorded. It holds no lock meanwhile.
 func (s *Store) pages() iter.Seq2[*Track, *page] {
 	return func(yield func(*Track, *page) bool) {
-		for _, r := range s.All() {
+		for _, r := range s.Own() {
 			for _, t := range r.Tracks() {
 				t.mu.Lock()
 				pages := slices.Clone(t.state.Pages)
@@ -127,6 +127,7 @@ func (s *Store) loadRun(ctx context.Context, key, id string) error {
 		s.skip(key+"/"+name, r.loadTrack(ctx, key+"/"+name))
 	}
 	s.add(r)
+	s.noteClosed(r)
 	return nil
 }
 
@@ -195,7 +196,7 @@ func (t *Track) repair(ctx context.Context, p *page) error {
 		chunks, err = chunk.DecodeIndex(data)
 	}
 	if errors.Is(err, chunk.ErrDamaged) {
-		chunks, err = s.rebuild(ctx, key)
+		chunks, err = s.files.summariseAll(ctx, key, nil)
 		p.Unlisted, p.Condemned, p.Deleted = 0, 0, 0 // retention decides anew about what is left
 	}
 	if err != nil && !errors.Is(err, fs.ErrNotExist) {

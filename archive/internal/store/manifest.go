@@ -28,6 +28,7 @@ type runManifest struct {
 	Aired    int64           `json:"aired,omitempty"` // when it last came on the air
 	Timeline string          `json:"timeline,omitempty"`
 	Spans    []timeline.Span `json:"spans,omitempty"`
+	Follows  []timeline.Span `json:"follows,omitempty"` // see Run.Follow
 }
 
 // Catalogs are the newest catalogs of a run; nil = it has none of that kind.
@@ -72,6 +73,9 @@ type manifest struct {
 
 // save writes the file if it is dirty. encode returns its content.
 func (m *manifest) save(s *Store, encode func() ([]byte, error)) error {
+	if m.run.twin != nil {
+		return nil
+	}
 	m.saving.acquire()
 	defer m.saving.release()
 	return m.run.writing(func() error { return m.write(s, encode) })

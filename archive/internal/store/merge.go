@@ -19,7 +19,7 @@ func (s *Store) restoreTrack(ctx context.Context, key string) error {
 	} else if err != nil {
 		return err
 	}
-	folders, err := s.remoteFolders(ctx, key)
+	folders, err := s.files.remoteFolders(ctx, key)
 	if err != nil {
 		return err
 	}
@@ -112,7 +112,7 @@ func (s *Store) restorePage(ctx context.Context, key string, p *page) error {
 	if err := s.dropPartialCopies(ctx, key); err != nil {
 		return err
 	}
-	chunks, err := s.rebuild(ctx, key)
+	chunks, err := s.files.summariseAll(ctx, key, nil)
 	if err != nil {
 		return err
 	}

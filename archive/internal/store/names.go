@@ -16,6 +16,10 @@ const (
 	bucketFile    = "archive.bucket"
 	ownerFile     = "archive.owner"
 	idFile        = "archive.id"
+	changesFile   = "archive.changes"
+	requestsFile  = "archive.requests"
+	twinsFolder   = "archive.twins"
+	resumeFile    = twinsFolder + "/resume.json"
 	tombstoneFile = "run.deleted"
 	runFile       = "run.json"
 	trackFile     = "track.json"
@@ -49,4 +53,9 @@ func folder(name string) string {
 	sum := sha256.Sum256([]byte(name))
 	hash := "~" + hex.EncodeToString(sum[:])
 	return escaped[:min(len(escaped), maxFolder-len(hash))] + hash
+}
+
+// validFolder reports whether an archive may have made a folder of that name.
+func validFolder(name string) bool {
+	return name != "" && len(name) <= maxFolder && !strings.ContainsAny(name, "./\x00")
 }

@@ -150,7 +150,9 @@ func (p *page) summarise(chunks []chunk.Summary) {
 	}
 }
 
-func (t *Track) pageKey(p *page) string { return fmt.Sprintf("%s/%010d", t.key, p.Number) }
+func (t *Track) pageKey(p *page) string { return pageKey(t.key, p) }
+
+func pageKey(track string, p *page) string { return fmt.Sprintf("%s/%010d", track, p.Number) }
 
 // withChunks calls use with the chunks of a page, and with the track's mutex held. It reads the index if it has to.
 func (t *Track) withChunks(ctx context.Context, p *page, use func([]chunk.Summary)) error {
@@ -187,7 +189,7 @@ func (t *Track) withChunks(ctx context.Context, p *page, use func([]chunk.Summar
 func (t *Track) readIndex(ctx context.Context, p *page) ([]chunk.Summary, error) {
 	s, key := t.run.store, t.pageKey(p)
 	s.Counters.IndexReads.Add(1)
-	data, err := s.files.read(ctx, key+"/"+indexFile, 0, maxManifest)
+	data, err := t.run.source().read(ctx, key+"/"+indexFile, 0, maxManifest)
 	if err == nil {
 		var chunks []chunk.Summary
 		if chunks, err = chunk.DecodeIndex(data); err == nil {
@@ -197,26 +199,32 @@ func (t *Track) readIndex(ctx context.Context, p *page) ([]chunk.Summary, error)
 	if !errors.Is(err, fs.ErrNotExist) && !errors.Is(err, chunk.ErrDamaged) {
 		return nil, fmt.Errorf("%s/%s: %w", key, indexFile, err)
 	}
-	chunks, rebuildErr := s.rebuild(ctx, key)
+	chunks, rebuildErr := t.run.source().summariseAll(ctx, key, nil)
 	t.mu.Lock()
 	kept := p.Chunks - p.Condemned
 	t.mu.Unlock()
-	if rebuildErr == nil && kept > 0 && len(chunks) >= kept { // chunks that are missing may come back
+	if rebuildErr == nil && t.run.twin == nil && kept > 0 && len(chunks) >= kept { // chunks that are missing may come back
 		s.log.Warn("index rebuilt", "file", key+"/"+indexFile, "err", err)
 		_ = s.writeFailed(t.run.writing(func() error { return s.saveIndex(key, chunks) })) // it is rebuilt again when it is needed
 	}
 	return chunks, rebuildErr
 }
 
-// rebuild summarises the chunks in the folder of a page.
-func (s *Store) rebuild(ctx context.Context, key string) (chunks []chunk.Summary, err error) {
-	entries, err := s.files.allChunks(ctx, key)
+// summariseAll summarises the chunks in the folder of a page. It reads none that known has, by key.
+func (f *files) summariseAll(ctx context.Context, key string, known map[string]chunk.Summary) (chunks []chunk.Summary, err error) {
+	entries, err := f.allChunks(ctx, key)
 	if err != nil {
 		return nil, err
 	}
 	for _, e := range entries {
-		c, _, err := s.files.summarise(ctx, key+"/"+e.Name, e.Size)
-		if err != nil {
+		c, ok := known[key+"/"+e.Name]
+		if !ok {
+			c, _, err = f.summarise(ctx, key+"/"+e.Name, e.Size)
+		}
+		if errors.Is(err, fs.ErrNotExist) { // retention has deleted it since the listing
+			err = nil
+			continue
+		} else if err != nil {
 			return nil, err
 		}
 		if len(c.Spans) > 0 && c.Name() == e.Name {
@@ -234,9 +242,9 @@ func sortChunks(chunks []chunk.Summary) {
 	})
 }
 
-func (s *Store) saveIndex(pageKey string, chunks []chunk.Summary) error {
-	if err := s.files.makeFolder(pageKey); err != nil {
+func (s *Store) saveIndex(key string, chunks []chunk.Summary) error {
+	if err := s.files.makeFolder(key); err != nil {
 		return err
 	}
-	return s.files.replace(pageKey+"/"+indexFile, chunk.EncodeIndex(chunks))
+	return s.files.replace(key+"/"+indexFile, chunk.EncodeIndex(chunks))
 }

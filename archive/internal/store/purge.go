@@ -19,10 +19,10 @@ const (
 )
 
 // removeEach calls remove for several runs at a time. What purgeTimeout interrupts goes on in the next pass, which is due at once.
-func (s *Store) removeEach(ctx context.Context, runs []*Run, remove func(*Run, context.Context) error) {
+func removeEach[T any](ctx context.Context, s *Store, runs []T, remove func(T, context.Context) error) {
 	ctx, cancel := context.WithTimeout(ctx, purgeTimeout)
 	defer cancel()
-	_ = inParallel(ctx, deleters, runs, func(r *Run) error {
+	_ = inParallel(ctx, deleters, runs, func(r T) error {
 		s.deleteFailed(ctx, remove(r, ctx))
 		return nil // a failure costs no other run
 	})
@@ -32,7 +32,7 @@ func (s *Store) removeEach(ctx context.Context, runs []*Run, remove func(*Run, c
 }
 
 // purge removes the files of condemned chunks. Tracks and runs that have ended go with their last chunk.
-func (s *Store) purge(ctx context.Context) { s.removeEach(ctx, s.All(), (*Run).purge) }
+func (s *Store) purge(ctx context.Context) { removeEach(ctx, s, s.Own(), (*Run).purge) }
 
 func (r *Run) purge(ctx context.Context) (err error) {
 	if r.Deleted() {

@@ -69,7 +69,7 @@ func (t *Track) parts(ctx context.Context, first, last uint64) (parts []part, er
 // readChunk reads the bytes of a chunk from offset up to end, or as many as it has.
 func (t *Track) readChunk(ctx context.Context, key string, offset, end uint32) ([]byte, error) {
 	s := t.run.store
-	data, err := s.files.read(ctx, key, int64(offset), int64(end-offset))
+	data, err := t.run.source().read(ctx, key, int64(offset), int64(end-offset))
 	if err == nil {
 		s.Counters.Reads.Add(1)
 		s.Counters.ReadBytes.Add(uint64(len(data)))

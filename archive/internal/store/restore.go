@@ -5,19 +5,18 @@ import (
 	"encoding/json"
 	"path"
 	"slices"
-	"strings"
 )
 
 // restore adds the manifests in the bucket to the folder. Chunks and indexes stay where they are. outdated says that the
 // bucket has been written since this folder last owned it.
 func (s *Store) restore(ctx context.Context, outdated bool) error {
-	broadcasts, err := s.remoteFolders(ctx, "")
+	broadcasts, err := s.files.remoteFolders(ctx, "")
 	if err != nil {
 		return err
 	}
 	const runsAtOnce = 8 // of each broadcast
 	return inParallel(ctx, uploaders, broadcasts, func(broadcast string) error {
-		runs, err := s.remoteFolders(ctx, broadcast)
+		runs, err := s.files.remoteFolders(ctx, broadcast)
 		if err != nil {
 			return err
 		}
@@ -26,14 +25,14 @@ func (s *Store) restore(ctx context.Context, outdated bool) error {
 }
 
 // remoteFolders lists those folders in the bucket that an archive may have made.
-func (s *Store) remoteFolders(ctx context.Context, key string) (names []string, err error) {
-	entries, err := s.files.bucket.List(ctx, key)
+func (f *files) remoteFolders(ctx context.Context, key string) (names []string, err error) {
+	entries, err := f.bucket.List(ctx, key)
 	return folderNames(entries), err
 }
 
 func folderNames(entries []Entry) (names []string) {
 	for _, e := range entries {
-		if e.Folder && e.Name != "" && len(e.Name) <= maxFolder && !strings.ContainsAny(e.Name, "./\x00") {
+		if e.Folder && validFolder(e.Name) {
 			names = append(names, e.Name)
 		}
 	}

@@ -66,6 +66,7 @@ func (s *Store) Apply(ctx context.Context, p Policy) (relisted []*Run) {
 			restored, relisted = restored+back, append(relisted, stock.track.run)
 		}
 	}
+	s.expireLost(ctx, plan)
 	for _, e := range deleted.effects() {
 		s.logDeletion(e)
 	}

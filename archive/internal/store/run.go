@@ -30,6 +30,8 @@ type Run struct {
 	Broadcast, ID string
 
 	store   *Store
+	twin    *twin    // that has recorded it; nil = this archive has
+	closes  []string // the keys under which Store.closures, whose mutex guards it, has spans that the run keeps
 	key     string
 	started int64
 	file    manifest
@@ -43,6 +45,8 @@ type Run struct {
 	changed  gate.Gate
 	opened   time.Time // monotonic; zero = this process has not recorded the run
 	openedAt int64     // the run's clock then
+	version  string    // of a twin's run: see runCopy
+	cutOff   bool      // of a twin's run: see runCopy
 }
 
 func (s *Store) newRun(key, broadcast, id string, state runManifest) *Run {
@@ -137,10 +141,14 @@ func (r *Run) SetPublisher(id uint64) { r.update(func() { r.state.Publisher = id
 
 // Save stores what has changed about the run itself.
 func (r *Run) Save() error {
+	if r.twin != nil {
+		r.twin.remember(r)
+		return nil
+	}
 	return r.file.save(r.store, func() ([]byte, error) { return json.Marshal(r.snapshot()) })
 }
 
-// End ends the run and its tracks. Close their writers first.
+// End ends the run and its tracks. Close their writers first. The run of a twin ends only for this archive.
 func (r *Run) End() error { return r.end(false) }
 
 // Replaced is End for a run whose name another publisher has taken over.
@@ -148,6 +156,7 @@ func (r *Run) Replaced() error { return r.end(true) }
 
 func (r *Run) end(replaced bool) error {
 	const sideBySide = 16 // each track waits for the disk, and the next run waits for all
+	r.update(func() { r.cutOff = r.cutOff || r.twin != nil && !r.state.Ended })
 	var ending errgroup.Group
 	ending.SetLimit(sideBySide)
 	for _, t := range r.Tracks() {

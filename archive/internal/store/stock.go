@@ -82,6 +82,9 @@ func (s *stock) describeLocked(p *page) retention.Page {
 		Chunk: retention.Chunk{Bytes: e.Bytes - p.unsealedBytes(), First: e.First, Last: e.Last},
 		Count: p.sealed() - p.Condemned, Boot: p.Boot, Skew: p.Skew, NotAfter: p.NotAfter, Steady: p.steady(),
 	}
+	if len(s.track.run.store.twins) > 0 { // the processes of two archives have no order, so dates decide
+		entry.Boot = 0
+	}
 	if entry.Steady {
 		entry.Skew = s.date - p.clockAt(s.now)
 	}
@@ -157,6 +160,9 @@ func (s *stock) carryOut(ctx context.Context, v retention.Verdict, grace time.Du
 	affected := min(max(v.Hide.Pages+1, s.hiding), len(s.pages))
 	for i, p := range s.pages[:affected] {
 		toHide, toDelete := s.within(v.Hide, i), s.within(v.Delete, i)
+		if t.run.twin != nil { // it deletes its own chunks
+			toDelete = 0
+		}
 		t.mu.Lock()
 		unlist := p.Condemned + toHide
 		if first && (t.state.Ended || i < len(s.pages)-1) {

@@ -5,7 +5,7 @@
 // pages stay in memory, so neither a start, a listing nor retention visits every chunk.
 //
 // Locks are taken in this order: Store.layout, Writer.lock, manifest.saving, Store.mu, Run.mu, Track.mu. The first three are
-// held during IO, the mutexes never.
+// held during IO, the mutexes never. No other lock is taken under those of a twin, the journal or the closures.
 package store
 
 import (
@@ -24,6 +24,7 @@ import (
 	"time"
 
 	"github.com/moqmesh/moqmesh/internal/fsutil"
+	"github.com/moqmesh/moqmesh/internal/media/timeline"
 	"github.com/moqmesh/moqmesh/internal/replay"
 	"github.com/moqmesh/moqmesh/internal/share/quota"
 	"github.com/moqmesh/moqmesh/internal/throttle"
@@ -40,7 +41,10 @@ var ErrNotFound = errors.New("not recorded")
 type Options struct {
 	// Bucket takes sealed chunks; nil = they stay on the disk.
 	Bucket Bucket
-	Log    *slog.Logger
+	// Twins are the archives whose runs the store serves too, and Tag is the short name by which they know it. They need Bucket.
+	Twins []TwinBucket
+	Tag   string
+	Log   *slog.Logger
 	// IndexBytes bounds the indexes that stay in memory; 0 = 32 MiB.
 	IndexBytes int64
 	// Clock returns the time of day; nil = time.Now.
@@ -89,6 +93,12 @@ type Store struct {
 	lease     *lease // nil = there is no bucket
 	duec      chan struct{}
 
+	tag         string
+	twins       []*twin
+	journal     *journal // nil = there are no twins
+	closures    closures
+	cacheFailed atomic.Bool // the folder lacks a run of a twin, so the next process has to read all again
+
 	mu      sync.Mutex
 	erasing map[string]*Run   // by key: deleted on purpose, with files left
 	runs    map[string][]*Run // by broadcast, the oldest first
@@ -114,6 +124,9 @@ func Open(ctx context.Context, dir string, opts Options) (*Store, error) {
 	if err == nil {
 		err = s.load(ctx)
 	}
+	if err == nil {
+		err = s.openTwins(opts.Twins)
+	}
 	if err != nil {
 		return nil, errors.Join(fmt.Errorf("open archive %s: %w", dir, err), s.Close())
 	}
@@ -131,6 +144,10 @@ func newStore(dir string, opts Options) (*Store, error) {
 		repeats: throttle.Lines{Every: time.Minute, Change: time.Minute}, layout: newLock(), newTracks: quota.NewSemaphore(1, 1),
 		runs: make(map[string][]*Run), newest: make(map[string]*Run),
 		erasing: make(map[string]*Run), duec: make(chan struct{}, 1), indexes: newIndexCache(cmp.Or(opts.IndexBytes, 32<<20)),
+	}
+	s.closures.all = make(map[string]map[*Run][]timeline.Span)
+	if len(opts.Twins) > 0 {
+		s.tag = opts.Tag
 	}
 	if s.space == nil {
 		s.space = func() (int64, int64, error) { return diskSpace(s.lock) }
@@ -188,6 +205,7 @@ func checkFormat(found string) error {
 
 // Close releases the folder. Close all writers first.
 func (s *Store) Close() error {
+	_ = s.writeFailed(s.saveResumption()) // without it, the twins read each other's runs again
 	var err error
 	if s.lock != nil {
 		err = s.lock.Close()
@@ -275,12 +293,12 @@ func (s *Store) BeginAs(broadcast, id string, p Provenance) (*Run, error) {
 	if newest := s.Run(broadcast, ""); newest != nil {
 		now = max(now, newest.aired()+1) // the clock may have been set back
 	}
-	if r := s.Run(broadcast, id); r != nil {
+	if r := s.Run(broadcast, id); r != nil && r.twin != nil {
+		return nil, fmt.Errorf("run %s is that of a twin", id)
+	} else if r != nil {
 		r.update(func() { r.state.Aired = now })
 		r.reopen()
-		s.mu.Lock()
-		defer s.mu.Unlock()
-		s.rankLocked(r)
+		s.rank(r)
 		return r, nil
 	}
 	if s.isErasing(folder(broadcast) + "/" + id) {
@@ -307,12 +325,19 @@ func (s *Store) add(r *Run) {
 	s.rankLocked(r)
 }
 
+func (s *Store) rank(r *Run) {
+	s.mu.Lock()
+	defer s.mu.Unlock()
+	s.rankLocked(r)
+}
+
 // rankLocked notes a run as the newest of its broadcast, if it is.
 func (s *Store) rankLocked(r *Run) {
 	s.newest[r.Broadcast] = Newest([]*Run{cmp.Or(s.newest[r.Broadcast], r), r})
 }
 
 func (s *Store) forget(r *Run) {
+	s.setClosures(r, nil)
 	s.mu.Lock()
 	defer s.mu.Unlock()
 	if s.runs[r.Broadcast] = slices.DeleteFunc(s.runs[r.Broadcast], func(o *Run) bool { return o == r }); len(s.runs[r.Broadcast]) == 0 {

@@ -30,15 +30,19 @@ func (r *Run) Join(id string) {
 func (r *Run) PutSpan(s timeline.Span) error {
 	r.update(func() {
 		spans := r.state.Spans
-		if n := len(spans); n > 0 && spans[n-1].Timeline == s.Timeline && spans[n-1].Number == s.Number {
+		if n := len(spans); n > 0 && spans[n-1].SamePlace(s) {
 			spans = spans[:n-1]
 		}
 		r.state.Timeline, r.state.Spans = s.Timeline, append(slices.Clone(spans[max(len(spans)+1-maxSpans, 0):]), s)
 	})
-	for _, other := range r.store.Runs(r.Broadcast) {
+	r.notifySiblings()
+	return r.Save()
+}
+
+func (r *Run) notifySiblings() {
+	for _, other := range r.Siblings() {
 		other.notify()
 	}
-	return r.Save()
 }
 
 // Spans returns the times for which the run was on the air, the oldest first. Retention does not change them.
@@ -55,6 +59,7 @@ func (r *Run) Spans() []timeline.Span {
 		}
 		spans = append(spans, s)
 	}
+	spans = r.overrule(spans, cmp.Or(state.Timeline, r.ID))
 	for i, s := range spans {
 		if s.Entry == (timeline.Entry{}) {
 			spans[i].From = r.Zero()

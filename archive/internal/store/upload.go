@@ -86,7 +86,10 @@ func (s *Store) Backlog() int {
 // Drain waits until no file waits for the bucket, or ctx ends.
 func (s *Store) Drain(ctx context.Context) error {
 	q := &s.uploads
-	return q.changed.Wait(ctx, &q.mu, func() bool { return len(q.waiting)+len(q.active) == 0 })
+	if err := q.changed.Wait(ctx, &q.mu, func() bool { return len(q.waiting)+len(q.active) == 0 }); err != nil {
+		return err
+	}
+	return s.journal.publish(ctx)
 }
 
 // uploadFile queues a chunk or the index of a page.
@@ -122,6 +125,9 @@ func (s *Store) Upload(ctx context.Context) {
 	var workers sync.WaitGroup
 	defer workers.Wait()
 	workers.Go(func() { s.lease.keep(ctx) })
+	if s.journal != nil {
+		workers.Go(func() { s.journal.keep(ctx) })
+	}
 	for range uploaders {
 		workers.Go(func() {
 			for ctx.Err() == nil {

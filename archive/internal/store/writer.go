@@ -87,7 +87,11 @@ func (w *Writer) writeRecord(r chunk.Record) error {
 	if r.Index = index; !ok || r.Kind == chunk.Frame && (index >= moq.MaxFrames || len(r.Payload) > moq.MaxFrame) {
 		return fmt.Errorf("group %d takes no more frames", r.Group)
 	}
-	s, fresh := w.run.store, w.file == nil
+	s := w.run.store
+	if s.journal != nil && w.due(r.Arrival) { // no record of the next round may get in before Advance is called
+		_ = s.writeFailed(errors.Join(w.seal(), w.closeOldPage(r.Arrival))) // the next seal repeats what has failed
+	}
+	fresh := w.file == nil
 	w.buffer = w.buffer[:0]
 	if fresh {
 		if err := w.create(r); err != nil {
@@ -206,20 +210,33 @@ func (w *Writer) advance() error {
 	w.lock.acquire()
 	defer w.lock.release()
 	var err error
-	if w.file != nil && now-w.began >= chunkTime.Milliseconds() {
+	if w.due(now) {
 		err = w.seal()
 	} else if w.file != nil && w.unsynced {
 		w.unsynced = false
 		err = w.run.store.files.sync(w.file)
 	}
-	if w.file == nil && w.page != nil {
-		if now-w.page.notes.beganAt >= pageTime.Milliseconds() {
-			err = errors.Join(err, w.closePage())
-		} else if err == nil {
-			err = w.savePage() // in case that has failed before
-		}
+	err = errors.Join(err, w.closeOldPage(now))
+	if err == nil && w.file == nil && w.page != nil {
+		err = w.savePage() // in case that has failed before
 	}
 	return errors.Join(w.run.store.writeFailed(err), w.save())
+}
+
+// due reports whether there is an open chunk, and it is old enough to be sealed.
+func (w *Writer) due(now int64) bool {
+	if w.file != nil && w.run.store.journal != nil {
+		return round(w.run.started, now) != round(w.run.started, w.began)
+	}
+	return w.file != nil && now-w.began >= chunkTime.Milliseconds()
+}
+
+// closeOldPage closes the open page if it is old enough, and its chunks are sealed.
+func (w *Writer) closeOldPage(now int64) error {
+	if w.file != nil || w.page == nil || now-w.page.notes.beganAt < pageTime.Milliseconds() {
+		return nil
+	}
+	return w.closePage()
 }
 
 // seal completes the open chunk. On a full disk it may lack its footer, which only makes it slower to rebuild an index.

@@ -114,6 +114,11 @@ func (s Span) valid() bool {
 		s.Resumed >= 0 && s.Resumed <= maxResumed && len(s.Earlier) <= maxEarlier && !invalid(s.HLS) && !slices.ContainsFunc(s.Earlier, invalid)
 }
 
+// SamePlace reports whether two spans have the same number in the same timeline.
+func (s Span) SamePlace(other Span) bool {
+	return s.Timeline == other.Timeline && s.Number == other.Number
+}
+
 // Length is the time from From to To.
 func (s Span) Length() time.Duration { return max(s.To-s.From, 0) }
 

@@ -1,0 +1,171 @@
+package recorder
+
+import (
+	"context"
+	"maps"
+	"slices"
+	"sync"
+	"time"
+
+	"github.com/moqmesh/moqmesh/archive/internal/store"
+	"github.com/moqmesh/moqmesh/internal/media/timeline"
+	"github.com/moqmesh/moqmesh/internal/replay"
+	"github.com/moqmesh/moqmesh/moq"
+)
+
+// This file looks after the runs of twins: it ends those that were cut off, and mends what two archives have done while they could
+// not see each other.
+
+// maxEnding bounds the runs of a lost twin that are being ended at a time. Each reads from the bucket.
+const maxEnding = 16
+
+// orphans has the runs of twins that are unfinished or cut off, each with the time since when its twin has not claimed it.
+type orphans struct {
+	mu    sync.Mutex
+	since map[*store.Run]time.Time
+}
+
+// watchClaims announces this archive and follows the claims of its twins, until ctx ends.
+func (r *Recorder) watchClaims(ctx context.Context, watcher *moq.Watcher) {
+	defer watcher.Close()
+	defer r.claims.announce(replay.Segment + "/" + r.claims.tag)()
+	tick := time.NewTicker(time.Second)
+	defer tick.Stop()
+	for {
+		r.readClaims(watcher)
+		select {
+		case <-watcher.Changed():
+		case now := <-tick.C:
+			r.claims.expire(now)
+		case <-ctx.Done():
+			return
+		}
+	}
+}
+
+func (r *Recorder) readClaims(watcher *moq.Watcher) {
+	for ev, ok := watcher.Next(); ok; ev, ok = watcher.Next() {
+		r.claims.note(ev.Path, ev.Change != moq.Ended)
+	}
+}
+
+// startTwins starts what the recorder does for its twins, if it has any. stop waits for that after ctx has ended, and withdraws the
+// claims.
+func (r *Recorder) startTwins(ctx context.Context) (stop func()) {
+	if r.claims == nil {
+		return func() {}
+	}
+	for _, run := range r.cfg.Store.All() {
+		r.watchOrphan(run)
+	}
+	watcher := r.cfg.Origin.Watch(replay.Segment, moq.Reader{Hidden: true})
+	r.readClaims(watcher)
+	var work sync.WaitGroup
+	work.Go(func() { r.watchClaims(ctx, watcher) })
+	work.Go(func() {
+		tick := time.NewTicker(time.Second)
+		defer tick.Stop()
+		for {
+			select {
+			case now := <-tick.C:
+				r.endOrphans(ctx, r.reviewOrphans(now))
+			case <-ctx.Done():
+				return
+			}
+		}
+	})
+	return func() {
+		work.Wait()
+		r.claims.expire(time.Now().Add(restTime))
+	}
+}
+
+func (r *Recorder) watchOrphan(run *store.Run) {
+	if run.Twin() == "" || !unfinished(run) && !run.CutOff() {
+		return
+	}
+	r.orphans.mu.Lock()
+	defer r.orphans.mu.Unlock()
+	if _, known := r.orphans.since[run]; !known {
+		r.orphans.since[run] = time.Now()
+	}
+}
+
+// reviewOrphans revives the runs that their twins are recording after all, and returns those that are to be ended.
+func (r *Recorder) reviewOrphans(now time.Time) (due []*store.Run) {
+	r.orphans.mu.Lock()
+	defer r.orphans.mu.Unlock()
+	maps.DeleteFunc(r.orphans.since, func(run *store.Run, _ time.Time) bool { return run.Deleted() || !unfinished(run) && !run.CutOff() })
+	informed := r.cfg.Informed()
+	for run, since := range r.orphans.since {
+		about, _ := r.claims.about(run.Broadcast)
+		claimed := about.rival.tag == run.Twin() && isNewestOfItsTwin(run)
+		if claimed || !informed {
+			r.orphans.since[run] = now
+		} else if unfinished(run) && now.Sub(since) >= Patience {
+			due = append(due, run)
+		}
+		if claimed && about.rival.standing < quiet && run.CutOff() && int64(about.rival.standing) <= run.Extent().Last+Patience.Milliseconds() {
+			run.Revive()
+		}
+	}
+	return due
+}
+
+func isNewestOfItsTwin(run *store.Run) bool {
+	return store.Newest(slices.DeleteFunc(run.Siblings(), func(other *store.Run) bool { return other.Twin() != run.Twin() })) == run
+}
+
+func (r *Recorder) endOrphans(ctx context.Context, runs []*store.Run) {
+	for some := range slices.Chunk(runs, maxEnding) {
+		var work sync.WaitGroup
+		for _, run := range some {
+			work.Go(func() { r.newFollower(run.Broadcast).endRun(ctx, run, true) })
+		}
+		if work.Wait(); ctx.Err() != nil {
+			return
+		}
+	}
+}
+
+// TwinChanged takes note of a twin's run that has appeared or changed.
+func (r *Recorder) TwinChanged(ctx context.Context, theirs *store.Run) {
+	if theirs.Deleted() {
+		return
+	}
+	r.watchOrphan(theirs)
+	own := slices.DeleteFunc(theirs.Siblings(), func(run *store.Run) bool { return run.Twin() != "" })
+	for _, run := range own {
+		if SourceID(run) == SourceID(theirs) && !unfinished(run) && r.isLast(run, theirs) && run.Duplicates(ctx, theirs) {
+			_ = r.cfg.Store.Delete(ctx, run, "twin "+theirs.Twin()+", which has the same") // the store logs its errors
+			r.cfg.Changed(run)
+		}
+	}
+	if theirs.Twin() < r.claims.tag {
+		r.branch(slices.DeleteFunc(own, (*store.Run).Deleted), theirs)
+	}
+}
+
+// isLast reports whether no third run follows a duplicate in its timeline, which would then have a hole.
+func (r *Recorder) isLast(duplicate, original *store.Run) bool {
+	last, ok := timeline.Last(r.cfg.Store.Timeline(duplicate.Broadcast, duplicate.TimelineID()), nil)
+	return !ok || last.Run == duplicate.ID || last.Run == original.ID
+}
+
+// branch moves this archive's runs to a timeline of their own from where both archives have continued the same one.
+func (r *Recorder) branch(own []*store.Run, theirs *store.Run) {
+	spans := theirs.Spans()
+	for _, run := range own {
+		ours := run.Spans()
+		i := slices.IndexFunc(ours, func(s timeline.Span) bool { return slices.ContainsFunc(spans, s.SamePlace) })
+		if i < 0 {
+			continue
+		}
+		id := replay.NewRun(time.Now())
+		r.cfg.Log.Warn("both twins have continued a timeline while they were apart; ours becomes a new one", "broadcast", run.Broadcast, "run", run.ID)
+		for _, other := range own {
+			_ = other.Branch(ours[i].Timeline, ours[i].Number, id) // the store logs its errors
+			r.cfg.Changed(other)
+		}
+	}
+}
