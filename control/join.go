@@ -89,7 +89,11 @@ func memberOf(m store.Member) apitypes.Member {
 }
 
 func (s joinAPI) membershipOf(m store.Member) *membership {
-	return &membership{apitypes.Membership{Member: memberOf(m), NodeToken: apitypes.NodeToken(m.SecretHash, m.URL), API: s.publicURL}}
+	v := apitypes.Membership{Member: memberOf(m), NodeToken: apitypes.NodeToken(m.SecretHash, m.URL), API: s.publicURL}
+	if file := s.tracker.File(); file != nil {
+		v.Instances = file.Get().APIs
+	}
+	return &membership{v}
 }
 
 func (s joinAPI) join(ctx context.Context, in *joinRequest) (*membership, error) {
