@@ -59,7 +59,7 @@ func (c *creation) addArchiveFolder(ctx context.Context, name, dir string) error
 			entry, file := name+"/"+e.Name(), filepath.Join(dir, e.Name())
 			switch {
 			case isManifest(e) != manifests || e.Name() == lostAndFound || strings.HasSuffix(e.Name(), ".tmp"):
-			case e.IsDir():
+			case e.IsDir() && !strings.Contains(e.Name(), "."): // the others are caches
 				err = c.addArchiveFolder(ctx, entry, file)
 			case e.Type().IsRegular():
 				err = c.out.addFile(entry, file)
