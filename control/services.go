@@ -100,6 +100,7 @@ func (s *serviceAPI) sync(ctx context.Context) error {
 	}
 	s.synced = now
 	s.registry.Merge(now, saved)
+	s.registry.RecallDown(now, s.tracker.Ongoing())
 	if known := s.docs.Snapshot(); known != nil {
 		s.registry.Compare(now, known.Revisions.Scope, known.Revisions.Routes)
 	}

@@ -90,6 +90,9 @@ func TestDeadServiceRaisesAnAlert(t *testing.T) {
 		delete(m.services, "in")
 		m.restart()
 		m.expectActive(archive)
+		if rows := m.fleetOverview().Services; rows[0].Status != fleet.Down || rows[1].Status != fleet.Unknown {
+			t.Errorf("services just after the restart: %+v", rows)
+		}
 		m.wait(10)
 		m.expectActive(archive, "in #0: it does not report")
 		if n := strings.Count(m.log.String(), "msg=alert"); n != 1 {
@@ -309,6 +312,7 @@ func testSharedServices(t *testing.T, a, b *steppedAPI) {
 		}
 	}
 	a.reportService("hls", apitypes.ServiceReport{Kind: "hls", Tokens: []string{"other", "token"}})
+	a.reportService("hls", apitypes.ServiceReport{Kind: "hls"})
 	expect(1)
 	a.call("POST", "/v1/fleet/services/hls/report", "the-old-key", `{"kind":"hls"}`).want(401)
 	expect(1)

@@ -14,6 +14,7 @@ import (
 	"time"
 
 	"github.com/moqmesh/moqmesh/internal/controlapi/apitypes"
+	"github.com/moqmesh/moqmesh/internal/fleet"
 )
 
 // MaxServices bounds the services of a fleet.
@@ -55,6 +56,9 @@ func (r *Registry) Report(now time.Time, id string, report apitypes.ServiceRepor
 		r.entries[id] = new(entry)
 	case e.Kind != report.Kind && !e.silent(now):
 		return fmt.Errorf("%s is the id of another service (%s): change member.id", id, e.Kind)
+	}
+	if report.Tokens == nil { // only some reports have the list, and one that has may not be saved yet
+		report.Tokens = r.news[id].Tokens
 	}
 	r.news[id] = Record{ID: id, ServiceReport: report, Seen: now.Truncate(time.Millisecond)}
 	r.entries[id].hear(now, r.news[id])
@@ -107,6 +111,18 @@ func (r *Registry) Excuse(from, now time.Time) {
 	for _, e := range r.entries {
 		if !e.silent(from) {
 			e.heard = now
+		}
+	}
+}
+
+// RecallDown takes the active alerts. A service that they name, and that has not reported since this instance started, is down at
+// once. Otherwise a restarted instance would give the addresses of a lost machine to customers, while the others do not.
+func (r *Registry) RecallDown(now time.Time, active []fleet.Alert) {
+	r.mu.Lock()
+	defer r.mu.Unlock()
+	for _, a := range active {
+		if e := r.entries[a.Node]; e != nil && e.recalled && a.Type == fleet.ServiceDown {
+			e.heard = now.Add(-DownAfter)
 		}
 	}
 }
