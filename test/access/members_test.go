@@ -20,7 +20,7 @@ func (w *world) tryFleetCalls(tokens []*credential) {
 		}
 	}
 	for _, key := range keys {
-		for _, call := range []string{"POST members/tickets", "POST members/check-in", "GET members", "DELETE members/a", "GET prices", "PATCH prices/a", "DELETE prices/a", "POST fleet/services/a/report", "DELETE fleet/services/hls"} {
+		for _, call := range []string{"POST members/tickets", "POST members/check-in", "GET members", "DELETE members/a", "GET prices", "PATCH prices/a", "DELETE prices/a", "POST fleet/services/a/report", "POST fleet/poll", "POST fleet/upload", "GET fleet/services", "DELETE fleet/services/hls"} {
 			method, path, _ := strings.Cut(call, " ")
 			// Many wrong keys get 429 in place of 401.
 			if _, err := request(method, w.api+"/v1/"+path, key, ""); err == nil || !strings.Contains(err.Error(), ": 401 ") && !strings.Contains(err.Error(), ": 429 ") {

@@ -36,6 +36,10 @@ func upgradeFrom(t *testing.T, release string) {
 	}
 	cell, wait := testproc.SideBySide(t, 2)
 	defer wait()
+	if release == "a85475f" { // the first whose services report
+		cell("services", func(t *testing.T) { upgradeServices(t, bin) })
+		cell("a service first", func(t *testing.T) { upgradeServiceFirst(t, source, bin) })
+	}
 	for name, steps := range map[string][]func(*upgrade, *testing.T){
 		"relays first": {(*upgrade).replaceRelays, (*upgrade).replaceAPI},
 		"API first":    {(*upgrade).replaceAPI, (*upgrade).replaceRelays},
