@@ -2,7 +2,6 @@ package up
 
 import (
 	"context"
-	"encoding/json"
 	"errors"
 	"net/http"
 	"net/url"
@@ -77,13 +76,9 @@ func (m *machine) reportAsServer(ctx context.Context, report apitypes.ServiceRep
 	if err != nil {
 		return err
 	}
-	body, err := json.Marshal(report)
-	if err != nil {
-		return err
-	}
 	api := controlapi.Client{Base: &url.URL{Scheme: "http", Host: m.current().inner.api, Path: "/"}, Key: key}
-	_, err = api.Post(ctx, "/v1/fleet/services/"+apitypes.FrontService+"/report", body, reportPeriod)
-	return err
+	path := apitypes.PollPath + "?service=" + apitypes.FrontService
+	return api.PostJSON(ctx, path, apitypes.ServicePoll{Report: report}, new(apitypes.ServiceState), reportPeriod)
 }
 
 // reportAsMember makes a check-in of its own, so that an older API, which refuses it, still gets the regular ones.
