@@ -7,6 +7,7 @@ import (
 	"time"
 
 	"github.com/moqmesh/moqmesh/control/heartbeat"
+	"github.com/moqmesh/moqmesh/internal/condition"
 	"github.com/moqmesh/moqmesh/internal/proc"
 	"github.com/moqmesh/moqmesh/relay/admin"
 )
@@ -28,7 +29,8 @@ type observation struct {
 	refused  bool // it rejects our key
 	sendMbps float64
 	links    []heartbeat.PeerLink
-	cpu, mem *float64 // shares, 0 to 1; nil = unknown
+	cpu, mem *float64         // shares, 0 to 1; nil = unknown
+	disk     condition.Report // on the disk of the session log
 }
 
 // patience is how long an admin port may be too slow to respond before the relay counts as not responding. A refused

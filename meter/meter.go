@@ -18,6 +18,7 @@ import (
 	"github.com/moqmesh/moqmesh/internal/httpclient"
 	"github.com/moqmesh/moqmesh/internal/scopefile"
 	"github.com/moqmesh/moqmesh/internal/service/httpserve"
+	"github.com/moqmesh/moqmesh/internal/service/selfcheck"
 	"github.com/moqmesh/moqmesh/internal/source"
 	"github.com/moqmesh/moqmesh/internal/tasklog"
 	"github.com/moqmesh/moqmesh/internal/text"
@@ -72,6 +73,7 @@ func New(ctx context.Context, cfg Config, opts Options) (*Meter, error) {
 	m.watch = &watcher{
 		relay: relay(), pidFile: cfg.RelayPIDFile, failures: failures, seen: make(chan struct{}),
 		gauge: gauge{cores: cfg.CPUCores, memBytes: cfg.MemLimitMB << 20, byPID: cfg.RelayPIDFile != ""},
+		disk:  selfcheck.Check{Folder: selfcheck.FolderOf(cfg.Log, cfg.ScopeFile), Holds: "session log"},
 	}
 	m.apply = &applier{orders: orders, relay: relay(), scopeFile: scopefile.Keeper{Path: cfg.ScopeFile}, coordinator: cfg.CoordinatorFile, failures: failures}
 	m.apply.recall()

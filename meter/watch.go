@@ -10,6 +10,7 @@ import (
 	"time"
 
 	"github.com/moqmesh/moqmesh/internal/proc"
+	"github.com/moqmesh/moqmesh/internal/service/selfcheck"
 	"github.com/moqmesh/moqmesh/internal/tasklog"
 	"github.com/moqmesh/moqmesh/relay/admin"
 )
@@ -22,6 +23,7 @@ type watcher struct {
 	relay    *admin.Client
 	pidFile  string // "" = report the host
 	gauge    gauge
+	disk     selfcheck.Check
 	failures *tasklog.Log
 
 	newest atomic.Pointer[observation]
@@ -72,7 +74,9 @@ func (w *watcher) look(ctx context.Context) observation {
 		}
 	}
 	w.failures.Note("relay does not answer", w.relay.URL, r.err)
-	return w.gauge.take(r)
+	o := w.gauge.take(r)
+	o.disk = w.disk.Report(r.at)
+	return o
 }
 
 // readProcess reads the process whose id is in a file.

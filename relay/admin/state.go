@@ -3,6 +3,7 @@ package admin
 import (
 	"time"
 
+	"github.com/moqmesh/moqmesh/internal/condition"
 	"github.com/moqmesh/moqmesh/internal/controlapi/apitypes"
 )
 
@@ -40,6 +41,8 @@ type State struct {
 	Trees bool `json:"trees,omitempty"`
 	// Shortages lists the shared limits that have recently run out.
 	Shortages []apitypes.Shortage `json:"shortages,omitempty"`
+	// Report has what is wrong with its certificates and tokens, and when the first certificate ends.
+	condition.Report
 }
 
 // MaxLinks limits the links in a State.

@@ -29,7 +29,7 @@ func (s *Server) asService(cfg conf.Config) apilink.Service {
 	ready := func() error { return cmp.Or(s.ready(), disk.check(time.Now(), s.store.Counters.WriteErrors.Load())) }
 	return apilink.Service{
 		Kind: apitypes.ArchiveService, API: memberconf.API(cfg.API), ScopeFile: cfg.Auth.ScopeFile, SessionLog: cfg.SessionLog.File,
-		Ready: ready, Sent: s.gate.Sent, Log: s.log,
+		Ready: ready, Conditions: s.newHealthCheck().report, Sent: s.gate.Sent, Log: s.log,
 		Period: askEvery, Apply: s.apply, Inventory: (&reporter{Server: s}).report, Failures: &s.counts.apiFailures,
 		HasAccounts: func() bool { return s.rules.Load().hasAccounts() },
 		Describe: func(r *apitypes.ServiceReport) {

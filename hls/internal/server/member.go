@@ -15,16 +15,19 @@ import (
 	"github.com/moqmesh/moqmesh/internal/controlapi/tokenid"
 	"github.com/moqmesh/moqmesh/internal/forwarded"
 	"github.com/moqmesh/moqmesh/internal/service/apilink"
+	"github.com/moqmesh/moqmesh/internal/service/expiry"
 	"github.com/moqmesh/moqmesh/internal/service/httpgate"
+	"github.com/moqmesh/moqmesh/internal/service/selfcheck"
 	"github.com/moqmesh/moqmesh/internal/share"
 	"github.com/moqmesh/moqmesh/relay/auth"
 )
 
 // asService describes the service to its link with the control API.
-func (s *Service) asService() apilink.Service {
+func (s *Service) asService(credentials func() []expiry.Credential) apilink.Service {
+	check := selfcheck.Check{Credentials: credentials, Folder: selfcheck.FolderOf(s.cfg.SessionLog.File, s.cfg.Auth.ScopeFile), Holds: "session log"}
 	return apilink.Service{
 		Kind: apitypes.HLSService, API: s.cfg.API, ScopeFile: s.cfg.Auth.ScopeFile, SessionLog: s.cfg.SessionLog.File,
-		Ready: s.readiness, Describe: s.describe, Apply: s.apply, Sent: s.gate.Sent, Log: s.host.Log,
+		Ready: s.readiness, Describe: s.describe, Conditions: check.Report, Apply: s.apply, Sent: s.gate.Sent, Log: s.host.Log,
 	}
 }
 

@@ -10,6 +10,7 @@ import (
 	"github.com/moqmesh/moqmesh/cluster"
 	"github.com/moqmesh/moqmesh/internal/certs"
 	"github.com/moqmesh/moqmesh/internal/logging"
+	"github.com/moqmesh/moqmesh/internal/service/selfcheck"
 	"github.com/moqmesh/moqmesh/internal/source"
 	"github.com/moqmesh/moqmesh/internal/text"
 	"github.com/moqmesh/moqmesh/relay/admin"
@@ -30,6 +31,7 @@ func (r *Relay) State() admin.State {
 		Links: r.linkCount(), Refuses: r.refuses(), Peers: r.peerLinks(), Boundaries: true,
 		Shortages: r.Accounts.Shortages(time.Now()), Trees: r.asksAPI(),
 	}
+	s.Report = (&selfcheck.Check{Credentials: r.ownCredentials}).Report(time.Now())
 	if store := cmp.Or(r.Certs, r.WebCerts); store != nil {
 		s.CertNames = store.Names()
 	}

@@ -11,6 +11,10 @@ import (
 func (r *Relay) Expiry() expiry.Watch { return expiry.Watch{List: r.credentials, Log: r.Log} }
 
 func (r *Relay) credentials() []expiry.Credential {
+	return append(r.ownCredentials(), r.peerCerts()...)
+}
+
+func (r *Relay) ownCredentials() []expiry.Credential {
 	c := r.Config()
 	managed := len(c.Listen.TLS.ACME)
 	all := slices.Concat(
@@ -21,7 +25,6 @@ func (r *Relay) credentials() []expiry.Credential {
 		expiry.TokenFile("cluster.token", c.Cluster.Token),
 		expiry.Tokens("connect.url", c.Connect.URL),
 		expiry.Tokens("cluster.dns.url", c.Cluster.DNS.URL),
-		r.peerCerts(),
 	)
 	for _, peer := range c.Cluster.Connect {
 		all = append(all, expiry.Tokens("cluster.connect", peer.URL, peer.Token)...)

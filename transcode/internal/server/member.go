@@ -8,6 +8,7 @@ import (
 	"github.com/moqmesh/moqmesh/internal/controlapi/apitypes"
 	"github.com/moqmesh/moqmesh/internal/controlapi/tokenid"
 	"github.com/moqmesh/moqmesh/internal/service/apilink"
+	"github.com/moqmesh/moqmesh/internal/service/selfcheck"
 	"github.com/moqmesh/moqmesh/internal/share"
 	"github.com/moqmesh/moqmesh/internal/usage"
 	"github.com/moqmesh/moqmesh/internal/usage/usagerecord"
@@ -15,9 +16,10 @@ import (
 
 // asService describes the transcoder to its link with the control API.
 func (s *Server) asService(log *slog.Logger) apilink.Service {
+	check := selfcheck.Check{Credentials: s.link.Credentials, Folder: selfcheck.FolderOf(s.cfg.SessionLog.File), Holds: "session log"}
 	return apilink.Service{
 		Kind: apitypes.TranscodeService, API: s.cfg.API, SessionLog: s.cfg.SessionLog.File,
-		Ready: s.ready, Describe: s.describe, Apply: s.apply, Log: log,
+		Ready: s.ready, Describe: s.describe, Conditions: check.Report, Apply: s.apply, Log: log,
 	}
 }
 
@@ -30,6 +32,9 @@ func (s *Server) ready() error {
 
 func (s *Server) describe(r *apitypes.ServiceReport) {
 	r.Full = s.worker.Full()
+	if r.Full {
+		r.Encoding = s.worker.Encoding(apitypes.MaxEncoding)
+	}
 	r.Shortages = s.shortages.Recent(time.Now())
 	if rules := s.rules.Load(); rules != nil {
 		r.RulesRev = &rules.Rev
