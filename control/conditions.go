@@ -50,7 +50,8 @@ func (w *conditionWatcher) parts(now time.Time) []fleet.Part {
 // watchConditions runs the watcher and the check of this instance, until ctx ends.
 func (s *Server) watchConditions(ctx context.Context) error {
 	g, ctx := errgroup.WithContext(ctx)
-	for _, run := range []func(context.Context) error{s.conditions.judge, s.conditions.share, s.conditions.followTranscoding, s.checkSelf} {
+	w := s.conditions
+	for _, run := range []func(context.Context) error{w.judge, w.share, w.followTranscoding, w.saveReached, s.checkSelf} {
 		g.Go(func() error { return run(ctx) })
 	}
 	return g.Wait()
@@ -143,6 +144,23 @@ func (w *conditionWatcher) liveTranscoded(ctx context.Context, states services.S
 	defer cancel()
 	live, err := w.services.store.OnAir().LivePaths(ctx)
 	return slices.DeleteFunc(live, func(path string) bool { return wanted[path] == "" }), err
+}
+
+// saveReached records which joined relays have been reached for the first time, until ctx ends. From then on they are offered
+// at once, also after a restart and by other instances.
+func (w *conditionWatcher) saveReached(ctx context.Context) error {
+	s := w.services
+	for range timing.Ticks(ctx, hostPeriod) {
+		for _, n := range s.tracker.Reached() {
+			step, cancel := context.WithTimeout(ctx, storeTime)
+			err := s.store.Members().MarkReached(step, now(), n.ID, n.URL)
+			cancel()
+			if err != nil { // the poll of the store reports that, and the next round tries again
+				break
+			}
+		}
+	}
+	return context.Cause(ctx)
 }
 
 // noteFront takes the report of "moqmesh up" on a server.

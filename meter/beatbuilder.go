@@ -45,7 +45,7 @@ func (t *beatBuilder) beat(now time.Time, o observation, d done) heartbeat.Beat 
 		Node: t.node, Instance: t.instance, Seq: t.seq, At: now.UTC().Truncate(time.Millisecond), AgentVersion: cut(t.version, heartbeat.MaxName),
 		RelayOK: o.ok, KeyRefused: o.refused, SendMbps: o.sendMbps, CPU: o.cpu, Mem: o.mem,
 		Closed: fit(d.closed, maxListBytes), ScopeRev: d.scopeRev, RoutesRev: d.routesRev,
-		ScopeTrouble: cut(d.scopeTrouble, heartbeat.MaxText), Report: o.disk,
+		ScopeTrouble: cut(d.scopeTrouble, heartbeat.MaxText), Report: o.disk, ProbesPorts: true,
 	}
 	if t.ignored(now, o, d) {
 		b.ScopeRev, b.ScopeTrouble = o.relay.ScopeRev, cmp.Or(b.ScopeTrouble, notRead)

@@ -66,7 +66,7 @@ func TestBeatTellsHowTheRelayIs(t *testing.T) {
 		Node: "n", Seq: 1, At: noon, RelayOK: true, Sessions: 3, SendMbps: 7, CPU: &cpu, Mem: &mem, Publishers: map[string]int{"tn_x": 2},
 		Live: &heartbeat.Live{Added: []string{"a"}}, Admission: &heartbeat.Admission{Enabled: true, Saturated: true, Busy: 0.9, SinceS: 4},
 		RelayLinks: &links, RelayCertSHA256: "ab", RelayCertificate: "ended", RelayRefuses: "cordoned", RelayCertNames: []string{"a.example"},
-		RelayTrees: true,
+		RelayTrees: true, ProbesPorts: true,
 	}
 	if diff := cmp.Diff(want, builder.beat(noon, o, done{})); diff != "" {
 		t.Errorf("-want +got:\n%s", diff)

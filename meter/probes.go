@@ -14,8 +14,12 @@ import (
 	"github.com/moqmesh/moqmesh/internal/source"
 )
 
-// probeLifetime is how long a result answers further requests for its URL.
-const probeLifetime = 30 * time.Second
+// probeLifetime is how long a result answers further requests for its URL. That about a single port is soon stale, since somebody
+// may be opening a firewall.
+const (
+	probeLifetime     = 30 * time.Second
+	portProbeLifetime = 3 * time.Second
+)
 
 // prober measures the round trips that the APIs ask for, at most [apitypes.MaxProbes] at a time.
 type prober struct {
@@ -30,12 +34,12 @@ type prober struct {
 
 // probe is the measurement of one URL.
 type probe struct {
-	ended time.Time // zero = it waits or runs
+	stale time.Time // when the result is too old; zero = it waits or runs
 	ms    float64   // 0 = no answer
 }
 
 func (p probe) expired(now time.Time) bool {
-	return !p.ended.IsZero() && now.Sub(p.ended) >= probeLifetime
+	return !p.stale.IsZero() && !now.Before(p.stale)
 }
 
 func newProber(apis int, log *slog.Logger) *prober {
@@ -71,7 +75,7 @@ func (p *prober) results(api int) map[string]float64 {
 	defer p.mu.Unlock()
 	ready := make(map[string]float64)
 	for _, url := range p.wanted[api] {
-		if last := p.probes[url]; !last.ended.IsZero() {
+		if last := p.probes[url]; !last.stale.IsZero() {
 			ready[url] = last.ms
 		}
 	}
@@ -101,7 +105,10 @@ func (p *prober) work(ctx context.Context) {
 }
 
 func (p *prober) finish(now time.Time, url string, rtt time.Duration, err error) {
-	result := probe{ended: now}
+	result := probe{stale: now.Add(probeLifetime)}
+	if apitypes.IsPortProbe(url) {
+		result.stale = now.Add(portProbeLifetime)
+	}
 	if err == nil {
 		result.ms = float64(max(rtt.Microseconds(), 1)) / 1000
 	} else {

@@ -66,6 +66,8 @@ type Beat struct {
 	// RoundTrips has the results of [Reply.Probe] in milliseconds, by URL; 0 = no answer. There are at most
 	// [apitypes.MaxRoundTrips], and none is negative.
 	RoundTrips map[string]float64 `json:"round_trips_ms,omitempty"`
+	// ProbesPorts says that the agent also understands udp://HOST:PORT and tcp://HOST:PORT in [Reply.Probe].
+	ProbesPorts bool `json:"probes_ports,omitempty"`
 	// Shortages lists the shared limits that have recently run out at the relay; at most [apitypes.MaxShortages].
 	Shortages []apitypes.Shortage `json:"shortages,omitempty"`
 	// Report has the conditions of the relay and its agent, their free space, and the end of the relay's certificate.

@@ -75,9 +75,11 @@ type Node struct {
 	Cost  uint64 // cost of pulling from it; 1 if the file does not say
 	// Routes is the URL of its page of links and routes for operators' browsers; "" = none.
 	Routes string
-	// Joined: it is not in the file, see [File.With]. Publishers and the file's relays never connect to it, so its
+	// Joined: it is not in the file, see [File.With]. Publishers and the file's relays open no session with it, so its
 	// removal cuts it off from every broadcast.
 	Joined bool
+	// Unreached is [Joined.Unreached].
+	Unreached bool
 }
 
 // Selection is a rule for choosing the edges offered to viewers.

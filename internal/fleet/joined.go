@@ -15,6 +15,8 @@ type Joined struct {
 	ID, Region, URL string
 	Prices          StatedPrices // the prices of its region
 	Transit         bool         // whether it was invited to serve no viewers
+	// Unreached says that no other relay has reached it yet. It is false for relays that joined under an earlier release.
+	Unreached bool
 }
 
 // With returns the fleet with more relays, which are in the order in which they joined. The first of a new region is
@@ -28,7 +30,7 @@ func (f *File) With(joined []Joined) *File {
 			continue
 		}
 		all.regionOf[j.ID] = j.Region
-		n := Node{ID: j.ID, URL: j.URL, Cost: DefaultCost, Joined: true}
+		n := Node{ID: j.ID, URL: j.URL, Cost: DefaultCost, Joined: true, Unreached: j.Unreached}
 		if i := slices.IndexFunc(all.Regions, func(r Region) bool { return r.ID == j.Region }); i >= 0 {
 			all.Regions[i].Edges = append(slices.Clip(all.Regions[i].Edges), n)
 			all.Regions[i].Transit = false

@@ -41,6 +41,7 @@ type node struct {
 	renamed    time.Time                      // since when the URL in the file differs from the relay's; zero = it does not
 	clock      Drift
 	scopeSync  scopeSync
+	reach      reach // of a relay that has joined
 	// published counts the publishing sessions by scope, as included in State.scopes.
 	published map[string]int
 
@@ -139,6 +140,8 @@ func (s *State) Warning(now time.Time, id string) string {
 		return ""
 	case n.unfit() && !n.explained:
 		return n.reason()
+	case n.reach.trouble() != "":
+		return "other relays cannot reach this one: " + n.reach.trouble()
 	}
 	return n.warning(now)
 }

@@ -38,7 +38,7 @@ func (n *node) edge() selection.Edge {
 	if n.orphan { // so are all that pull from it, whether they have noticed or not
 		e.Status = ranks[n.room().condition]
 	}
-	if n.cordoned {
+	if n.cordoned || n.reach.withheld {
 		e.Status = selection.Cordoned
 	}
 	return e

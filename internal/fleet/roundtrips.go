@@ -36,7 +36,7 @@ func (s *topology) noteRoundTrip(now time.Time, a, b *node, ms float64) {
 // takeProbes records the results in the heartbeat of an origin.
 func (s *topology) takeProbes(now time.Time, n *node, b heartbeat.Beat) {
 	for url, ms := range b.RoundTrips {
-		if to := s.at(url); to != nil && to != n && n.role == Origin && to.role == Origin {
+		if to := s.at(url); to != nil && !apitypes.IsPortProbe(url) && to != n && n.role == Origin && to.role == Origin {
 			s.noteRoundTrip(now, n, to, ms)
 		}
 	}
@@ -48,11 +48,20 @@ func (s *topology) forgetRoundTrips() {
 	maps.DeleteFunc(s.roundTrips, func(ends [2]string, _ measurement) bool { return gone(ends[0]) || gone(ends[1]) })
 }
 
-// Probes returns the URLs of the origins whose round trip the agent of a relay should measure now. Of two origins the one
-// farther from home does that, so the relays of the file never call joined ones.
-func (s *State) Probes(now time.Time, id string) (urls []string) {
+// Probes returns the URLs that the agent of a relay should probe now.
+func (s *State) Probes(now time.Time, id string) []string {
 	n := s.nodes[id]
-	if !s.file.CheapestTrees || n == nil || n.role != Origin || !n.beat.RelayTrees {
+	if n == nil {
+		return nil
+	}
+	urls := append(s.roundTripProbes(now, n), s.portProbes(now, n)...)
+	return urls[:min(len(urls), apitypes.MaxProbes)]
+}
+
+// roundTripProbes returns the URLs of the origins whose round trip a relay should measure now. Of two origins the one farther
+// from home does that, so a joined relay that is closed to the relays of the file still gets measured.
+func (s *State) roundTripProbes(now time.Time, n *node) (urls []string) {
+	if !s.file.CheapestTrees || n.role != Origin || !n.beat.RelayTrees {
 		return nil
 	}
 	for _, to := range s.origins[:n.rank] {

@@ -101,7 +101,7 @@ func (s *State) settleAfter(now time.Time, heard *node) (alerts []Alert) {
 				continue
 			}
 			was := n.verdict
-			n.verdict = n.judge(now)
+			n.verdict = s.withhold(n, n.judge(now))
 			if n.condition != was.condition || n.lost != was.lost {
 				n.turned = n.cause()
 			}

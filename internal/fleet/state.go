@@ -186,6 +186,9 @@ func (s *State) take(now time.Time, f *File) {
 			case !sameURL(n.URL, spec.URL) && sameURL(n.URL, n.beat.RelayURL):
 				n.renamed = now
 			}
+			if spec.Joined && n.URL != spec.URL {
+				n.reach = newReach(spec.URL)
+			}
 			n.Node, n.region, n.role = spec, r, role
 			r.nodes = append(r.nodes, n)
 			s.nodes[n.ID] = n
@@ -228,6 +231,7 @@ func (s *State) Beat(now time.Time, b heartbeat.Beat) ([]Alert, error) {
 		n.fitness = s.fit(now, n)
 		n.region.noteTraffic(s.file)
 		s.takeProbes(now, n, b)
+		s.takePortProbes(now, n, b)
 		if b.RelayOK {
 			s.publish(now, n, b.Publishers)
 		}

@@ -7,6 +7,7 @@ import (
 	"errors"
 	"fmt"
 	"net"
+	"strings"
 	"sync"
 	"time"
 
@@ -21,11 +22,21 @@ const (
 
 // Measure returns the round-trip time to the relay at a URL. It times the Version Negotiation of QUIC, or a TCP handshake
 // if that gets no answer. It takes at most 8 s, and sends at most four datagrams and opens one connection to each of four
-// addresses of the host.
+// addresses of the host. With udp://HOST:PORT or tcp://HOST:PORT it uses only that protocol.
 func Measure(ctx context.Context, rawURL string) (time.Duration, error) {
+	hostPort, onlyUDP := strings.CutPrefix(rawURL, "udp://")
+	if onlyUDP { // no relay's URL has this scheme
+		rawURL = "https://" + hostPort
+	}
 	addrs, err := resolve(ctx, rawURL)
 	if err != nil {
 		return 0, err
+	}
+	if onlyUDP {
+		return fastest(ctx, addrs, timeQUIC)
+	}
+	if strings.HasPrefix(rawURL, "tcp://") {
+		return fastest(ctx, addrs, timeTCP)
 	}
 	rtt, errQUIC := fastest(ctx, addrs, timeQUIC)
 	if errQUIC == nil {

@@ -142,3 +142,15 @@ func TestMeasureRefuses(t *testing.T) {
 		}
 	}
 }
+
+func TestOnePortAlone(t *testing.T) {
+	t.Parallel()
+	udp, tcp := listenBoth(t)
+	serveUDP(t, udp, func([]byte) [][]byte { return nil })
+	if _, err := Measure(t.Context(), "udp://"+tcp.Addr().String()); err == nil {
+		t.Error("a silent UDP port counts as open, because the TCP port is")
+	}
+	if _, err := Measure(t.Context(), "tcp://"+tcp.Addr().String()); err != nil {
+		t.Error(err)
+	}
+}

@@ -29,7 +29,7 @@ func Joined(all []store.Member) (relays []fleet.Joined) {
 	for _, m := range all {
 		if !m.Removed {
 			prices := fleet.NewStatedPrices(m.Prices.Viewers, m.Prices.WithinRegion, m.Prices.BetweenRegions)
-			relays = append(relays, fleet.Joined{ID: m.ID, Region: m.Region, URL: m.URL, Prices: prices, Transit: m.Transit})
+			relays = append(relays, fleet.Joined{ID: m.ID, Region: m.Region, URL: m.URL, Prices: prices, Transit: m.Transit, Unreached: m.Unreached})
 		}
 	}
 	return relays

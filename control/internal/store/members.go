@@ -28,6 +28,7 @@ type Member struct {
 	Joined          time.Time
 	Removed         bool
 	Transit         bool            // whether it was invited to serve no viewers
+	Unreached       bool            // whether it has yet to be reached by another relay
 	Prices          apitypes.Prices // the prices of its region
 }
 
@@ -40,12 +41,12 @@ func (s *Store) Members() Members { return Members{s.database} }
 func members(ctx context.Context, q querier) ([]Member, error) {
 	return list(ctx, q, func(scan func(...any) error) (m Member, err error) {
 		var joined int64
-		err = scan(&m.ID, &m.Region, &m.URL, &m.SecretHash, &m.PublicKey, &m.Certificate, &joined, &m.Removed, &m.Transit,
+		err = scan(&m.ID, &m.Region, &m.URL, &m.SecretHash, &m.PublicKey, &m.Certificate, &joined, &m.Removed, &m.Transit, &m.Unreached,
 			&m.Prices.BetweenRegions, &m.Prices.Viewers, &m.Prices.WithinRegion)
 		m.Joined = fromMs(joined)
 		return m, err
 	}, `SELECT id, region, url, secret_hash, public_key, certificate, joined_ms, removed_ms IS NOT NULL, COALESCE(transit, 0) <> 0,
-		between_regions, viewers, within_region FROM members LEFT JOIN region_prices USING (region) ORDER BY joined_ms, id`)
+		COALESCE(unreached, 0) <> 0, between_regions, viewers, within_region FROM members LEFT JOIN region_prices USING (region) ORDER BY joined_ms, id`)
 }
 
 // Invite saves the hash of a ticket.
@@ -104,11 +105,13 @@ func (s Members) Join(ctx context.Context, ticketHash string, m Member, name fun
 		if m.ID, err = name(m.Region, all); err != nil {
 			return err
 		}
+		m.Unreached = true
 		joined := toMs(m.Joined)
 		for _, other := range all { // the order decides which member is an origin, whatever the clocks say
 			joined = max(joined, toMs(other.Joined)+1)
 		}
-		_, err = tx.ExecContext(ctx, `INSERT INTO members (secret_hash, id, region, url, public_key, certificate, joined_ms, transit) VALUES ($1, $2, $3, $4, $5, '', $6, $7)`,
+		_, err = tx.ExecContext(ctx, `INSERT INTO members (secret_hash, id, region, url, public_key, certificate, joined_ms, transit, unreached)
+			VALUES ($1, $2, $3, $4, $5, '', $6, $7, 1)`,
 			m.SecretHash, m.ID, m.Region, m.URL, m.PublicKey, joined, flag(m.Transit))
 		return err
 	})
@@ -142,6 +145,17 @@ func (s Members) SetURL(ctx context.Context, now time.Time, secretHash, url stri
 			return err
 		}
 		return changed(tx.ExecContext(ctx, `UPDATE members SET url = $1 WHERE secret_hash = $2`, url, secretHash))
+	})
+}
+
+// MarkReached records that another relay has reached a member at a URL.
+func (s Members) MarkReached(ctx context.Context, now time.Time, id, url string) error {
+	return s.db.change(ctx, "note that a member was reached", func(tx *sql.Tx) error {
+		if err := bump(ctx, tx, scopeRevision, now); err != nil {
+			return err
+		}
+		_, err := tx.ExecContext(ctx, `UPDATE members SET unreached = NULL WHERE id = $1 AND url = $2 AND removed_ms IS NULL`, id, url)
+		return err
 	})
 }
 

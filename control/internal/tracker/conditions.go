@@ -71,13 +71,23 @@ func (t *Tracker) Parts(now time.Time) []fleet.Part {
 		r := t.relays[node]
 		part := fleet.Part{Node: node, Role: fleet.RelayPart, Report: r.Report}
 		if t.fleet != nil {
-			part.Region = t.Fleet().RegionOf(node)
+			part.Region, part.Report = t.Fleet().RegionOf(node), t.fleet.Reachability(node).Join(r.Report)
 		} else if now.Sub(r.at) >= fleet.Quiet { // without a fleet file nothing else says that it is gone
 			continue
 		}
 		parts = append(parts, part)
 	}
 	return parts
+}
+
+// Reached is [fleet.State.Reached].
+func (t *Tracker) Reached() []fleet.Node {
+	t.mu.Lock()
+	defer t.mu.Unlock()
+	if t.fleet == nil {
+		return nil
+	}
+	return t.fleet.Reached()
 }
 
 // JudgeConditions is [services.Alerts.JudgeConditions]. It has no effect while this instance is cut off, or has just been.
