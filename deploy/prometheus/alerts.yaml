@@ -71,7 +71,7 @@ groups:
         for: 1m
         annotations: { summary: "An outdated relay or archive opens nested streams to the tokens of others; moqmesh stream list marks them" }
       - alert: ControlFails
-        expr: sum by (instance, call) (rate(moqmesh_control_calls_total{status="5xx"}[5m])) > 0.1
+        expr: sum by (instance, call) (rate(moqmesh_control_calls_total{status="5xx", call!="serving"}[5m])) > 0.1
         for: 5m
         annotations: { summary: "{{ $labels.instance }} answers {{ $labels.call }} with errors" }
       - alert: FleetRelaysDown
@@ -137,3 +137,112 @@ groups:
           or (moqmesh_credential_expiring == 1 unless on (instance) moqmesh_relay_build_info)
         for: 1h
         annotations: { summary: "the {{ $labels.kind }} in {{ $labels.key }} of {{ $labels.instance }} expires soon: replace it" }
+
+  # Generated from internal/condition by: go test ./test/docs -rewrite
+  - name: moqmesh-conditions
+    rules:
+      - alert: ConditionFleetDown
+        expr: max without (instance) (moqmesh_control_conditions{code="fleet.down"}) > 0
+        annotations:
+          summary: "{{ or $labels.node $labels.region \"fleet\" }}: no region takes viewers"
+          description: "Repair the origin of the home region first, since the other relays pull from it."
+      - alert: ConditionRegionDown
+        expr: max without (instance) (moqmesh_control_conditions{code="region.down"}) > 0
+        annotations:
+          summary: "{{ or $labels.node $labels.region \"fleet\" }}: a region takes no viewers"
+          description: "Repair its relays, the origin first, or add an edge if they are full."
+      - alert: ConditionCertificateExpired
+        expr: max without (instance) (moqmesh_control_conditions{code="certificate.expired"}) > 0
+        annotations:
+          summary: "{{ or $labels.node $labels.region \"fleet\" }}: a certificate has expired, so clients refuse to connect"
+          description: "Replace the certificate's files, or remove what keeps the ACME authority from renewing it. No restart is needed."
+      - alert: ConditionDiskFull
+        expr: max without (instance) (moqmesh_control_conditions{code="disk.full"}) > 0
+        annotations:
+          summary: "{{ or $labels.node $labels.region \"fleet\" }}: a disk is full"
+          description: "Delete files or enlarge the disk. Until then recordings, usage and changes to the store can be lost."
+      - alert: ConditionPartExiting
+        expr: max without (instance) (moqmesh_control_conditions{code="part.exiting"}) > 0
+        annotations:
+          summary: "{{ or $labels.node $labels.region \"fleet\" }}: a program keeps exiting"
+          description: "Remove the cause that its log names. moqmesh up keeps starting it."
+      - alert: ConditionStorageUnreachable
+        expr: max without (instance) (moqmesh_control_conditions{code="storage.unreachable"}) > 0
+        annotations:
+          summary: "{{ or $labels.node $labels.region \"fleet\" }}: shared storage cannot be reached"
+          description: "Check that the bucket or PostgreSQL is running, that this machine reaches it, and that the credentials are still valid."
+      - alert: ConditionRecordingMissing
+        expr: max without (instance) (moqmesh_control_conditions{code="recording.missing"}) > 0
+        annotations:
+          summary: "{{ or $labels.node $labels.region \"fleet\" }}: live streams should be recorded and are not"
+          description: "Start an archive, or read the log of the one that runs."
+      - alert: ConditionRelayUnreachable
+        expr: max without (instance) (moqmesh_control_conditions{code="relay.unreachable"}) > 0
+        annotations:
+          summary: "{{ or $labels.node $labels.region \"fleet\" }}: other relays cannot reach a relay that has joined"
+          description: "Open its port for UDP and TCP in every firewall, and check that its name leads to its machine."
+      - alert: ConditionServiceDown
+        expr: max without (instance) (moqmesh_control_conditions{code="service.down"}) > 0
+        annotations:
+          summary: "{{ or $labels.node $labels.region \"fleet\" }}: an ingest, an archive, an HLS server or a transcoder is down"
+          description: "Start it, or read its log. If it is gone for good, run moqmesh fleet forget with its id."
+      - alert: ConditionRelaySaturated
+        expr: max without (instance) (moqmesh_control_conditions{code="relay.saturated"}) > 0
+        annotations:
+          summary: "{{ or $labels.node $labels.region \"fleet\" }}: a relay takes no new viewers"
+          description: "Add an edge to its region, or give it more CPU or memory."
+      - alert: ConditionCertificateNotRenewed
+        expr: max without (instance) (moqmesh_control_conditions{code="certificate.not_renewed"}) > 0
+        annotations:
+          summary: "{{ or $labels.node $labels.region \"fleet\" }}: a certificate could not be obtained or renewed"
+          description: "Check that the name leads to this machine, that port 443 or 80 is open, and that the ACME authority can be reached. The order is repeated by itself."
+      - alert: ConditionCertificateExpiring
+        expr: max without (instance) (moqmesh_control_conditions{code="certificate.expiring"}) > 0
+        annotations:
+          summary: "{{ or $labels.node $labels.region \"fleet\" }}: a certificate expires soon"
+          description: "Replace the certificate's files. No restart is needed."
+      - alert: ConditionCredentialExpiring
+        expr: max without (instance) (moqmesh_control_conditions{code="credential.expiring"}) > 0
+        annotations:
+          summary: "{{ or $labels.node $labels.region \"fleet\" }}: a token or client certificate expires soon, or has expired"
+          description: "Issue a new one, and put it where the setting says."
+      - alert: ConditionDiskFilling
+        expr: max without (instance) (moqmesh_control_conditions{code="disk.filling"}) > 0
+        annotations:
+          summary: "{{ or $labels.node $labels.region \"fleet\" }}: a disk will be full soon"
+          description: "Delete files, keep recordings for a shorter time, or enlarge the disk."
+      - alert: ConditionRecordingDeletedEarly
+        expr: max without (instance) (moqmesh_control_conditions{code="recording.deleted_early"}) > 0
+        annotations:
+          summary: "{{ or $labels.node $labels.region \"fleet\" }}: recordings are being deleted early to keep space free"
+          description: "Enlarge the disk, move recordings to a bucket, or keep them for a shorter time."
+      - alert: ConditionTranscodeMissing
+        expr: max without (instance) (moqmesh_control_conditions{code="transcode.missing"}) > 0
+        annotations:
+          summary: "{{ or $labels.node $labels.region \"fleet\" }}: live streams should be transcoded, and no transcoder can take them"
+          description: "Start a transcoder, or add one if all are full. moqmesh up runs one if ffmpeg is installed. Until then viewers get only what encoders send."
+      - alert: ConditionShortageBegan
+        expr: max without (instance) (moqmesh_control_conditions{code="shortage.began"}) > 0
+        annotations:
+          summary: "{{ or $labels.node $labels.region \"fleet\" }}: a limit that accounts share has run out"
+          description: "Lower the limits of the account that had to give way, or give the part more memory."
+      - alert: ConditionPartHung
+        expr: max without (instance) (moqmesh_control_conditions{code="part.hung"}) > 0
+        annotations:
+          summary: "{{ or $labels.node $labels.region \"fleet\" }}: a program stopped answering and was replaced"
+          description: "Read its log, and check whether the machine is short of memory or its disk is stalling."
+      - alert: ConditionChannelUnusable
+        expr: max without (instance) (moqmesh_control_conditions{code="channel.unusable"}) > 0
+        annotations:
+          summary: "{{ or $labels.node $labels.region \"fleet\" }}: a channel for alerts cannot be used"
+          description: "Correct its file or that file's permissions, reload, and run moqmesh fleet alert test."
+      - alert: ConditionServersOutOfStep
+        expr: max without (instance) (moqmesh_control_conditions{code="servers.out_of_step"}) > 0
+        annotations:
+          summary: "{{ or $labels.node $labels.region \"fleet\" }}: the servers do not agree on their settings or keys"
+          description: "Give all servers the same up.toml, and reload each. If the detail names another cause, remove that."
+      - alert: ConditionSettingsRefused
+        expr: max without (instance) (moqmesh_control_conditions{code="settings.refused"}) > 0
+        annotations:
+          summary: "{{ or $labels.node $labels.region \"fleet\" }}: changed settings were refused, so the previous ones still apply"
+          description: "Correct the file and reload. The next start would fail with it."

@@ -242,3 +242,19 @@ tests:
             exp_annotations: { summary: "the token in cluster.token of r expires soon: replace it" }
           - exp_labels: { instance: a, key: tls.cert, kind: certificate }
             exp_annotations: { summary: "the certificate in tls.cert of a expires soon: replace it" }
+
+  - name: two instances of the API know one condition
+    interval: 30s
+    input_series:
+      - { series: 'moqmesh_control_conditions{instance="c", code="disk.full", severity="critical"}', values: "0x40" }
+      - { series: 'moqmesh_control_conditions{instance="c", code="disk.full", severity="critical", node="a", key="recordings"}', values: "1x10 stale" }
+      - { series: 'moqmesh_control_conditions{instance="d", code="disk.full", severity="critical", node="a", key="recordings"}', values: "1x10 stale" }
+    alert_rule_test:
+      - eval_time: 2m
+        alertname: ConditionDiskFull
+        exp_alerts:
+          - exp_labels: { code: disk.full, severity: critical, node: a, key: recordings }
+            exp_annotations:
+              summary: "a: a disk is full"
+              description: Delete files or enlarge the disk. Until then recordings, usage and changes to the store can be lost.
+      - { eval_time: 7m, alertname: ConditionDiskFull }
