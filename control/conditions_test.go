@@ -145,8 +145,8 @@ func TestConditionReachesAlertPageAndMetricAndEnds(t *testing.T) {
 		r.services["front"].Report = having(condition.CertificateNotRenewed, "tls.acme", "<b>refused</b>\x1b[2J")
 		r.services["front"].CertificateEnd = time.Date(2000, 2, 3, 4, 5, 0, 0, time.UTC)
 		r.wait(2)
-		r.relays["origin"].Report = having(condition.DiskFilling, "usage", "")
-		r.relays["origin"].Disks = []condition.Disk{{Key: "usage", Free: 3 << 29, Size: 40 << 30}}
+		r.relays["origin"].Health = having(condition.DiskFilling, "usage", "")
+		r.relays["origin"].Health.Disks = []condition.Disk{{Key: "usage", Free: 3 << 29, Size: 40 << 30}}
 		r.wait(2)
 		const both, begun = "certificate.not_renewed front, disk.filling origin", "certificate.not_renewed#0 disk.filling#0"
 		r.expect(both, begun)
@@ -170,7 +170,7 @@ func TestConditionReachesAlertPageAndMetricAndEnds(t *testing.T) {
 		r.wait(120)
 		r.expect(both, begun)
 
-		r.services["front"].Report, r.relays["origin"].Conditions = condition.Report{}, nil
+		r.services["front"].Report, r.relays["origin"].Health.Conditions = condition.Report{}, nil
 		r.wait(2)
 		r.expect("", begun+" disk.filling.ended#1 certificate.not_renewed.ended#1")
 		if v := r.fleetOverview(); len(v.Ongoing) > 0 || v.Headline() != "All relays work" || strings.Contains(r.scrape(), series) {

@@ -45,7 +45,7 @@ func (t *beatBuilder) beat(now time.Time, o observation, d done) heartbeat.Beat 
 		Node: t.node, Instance: t.instance, Seq: t.seq, At: now.UTC().Truncate(time.Millisecond), AgentVersion: cut(t.version, heartbeat.MaxName),
 		RelayOK: o.ok, KeyRefused: o.refused, SendMbps: o.sendMbps, CPU: o.cpu, Mem: o.mem,
 		Closed: fit(d.closed, maxListBytes), ScopeRev: d.scopeRev, RoutesRev: d.routesRev,
-		ScopeTrouble: cut(d.scopeTrouble, heartbeat.MaxText), Report: o.disk, ProbesPorts: true,
+		ScopeTrouble: cut(d.scopeTrouble, heartbeat.MaxText), Health: o.disk, ProbesPorts: true,
 	}
 	if t.ignored(now, o, d) {
 		b.ScopeRev, b.ScopeTrouble = o.relay.ScopeRev, cmp.Or(b.ScopeTrouble, notRead)
@@ -70,8 +70,8 @@ func (t *beatBuilder) beat(now time.Time, o observation, d done) heartbeat.Beat 
 		b.Admission, b.Links = verdict(o.relay.Admission), fitLinks(o.links)
 		b.MaxSendMbps = o.relay.Admission.MaxSendMbps
 		b.Shortages = fitShortages(o.relay.Shortages)
-		if o.relay.Check() == nil { // or the API would reject the heartbeat
-			b.Report = o.relay.Join(o.disk)
+		if o.relay.Health.Check() == nil { // or the API would reject the heartbeat
+			b.Health = o.relay.Health.Join(o.disk)
 		}
 	}
 	if o.ok || o.gone { // otherwise the sessions are unknown

@@ -39,7 +39,7 @@ func (b *Beat) check() error {
 		ids("closed", b.Closed),
 		checkShortages(b.Shortages),
 		checkRoundTrips(b.RoundTrips),
-		b.Report.Check(),
+		b.Health.Check(),
 	)
 }
 

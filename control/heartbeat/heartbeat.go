@@ -70,8 +70,8 @@ type Beat struct {
 	ProbesPorts bool `json:"probes_ports,omitempty"`
 	// Shortages lists the shared limits that have recently run out at the relay; at most [apitypes.MaxShortages].
 	Shortages []apitypes.Shortage `json:"shortages,omitempty"`
-	// Report has the conditions of the relay and its agent, their free space, and the end of the relay's certificate.
-	condition.Report
+	// Health has the conditions of the relay and its agent, their free space, and the end of the relay's certificate.
+	Health condition.Report `json:"health,omitzero"`
 }
 
 // PeerLink is a link with another relay.

@@ -44,7 +44,7 @@ func formatBytes(bytes uint64) string {
 	return fmt.Sprintf("%.1f %ciB", value, units[0])
 }
 
-// Report is what a part says about its own health. It is embedded in heartbeats and in the reports of services.
+// Report is what a part says about its own health. It is part of heartbeats and of the reports of services.
 type Report struct {
 	Conditions     []Condition `json:"conditions,omitempty" maxItems:"32" doc:"what is wrong at the part now"`
 	Disks          []Disk      `json:"disks,omitempty" maxItems:"4" doc:"the file systems that it writes to"`

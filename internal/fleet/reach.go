@@ -3,7 +3,6 @@ package fleet
 import (
 	"cmp"
 	"maps"
-	"net"
 	"net/url"
 	"slices"
 	"strings"
@@ -12,7 +11,6 @@ import (
 	"github.com/moqmesh/moqmesh/control/heartbeat"
 	"github.com/moqmesh/moqmesh/internal/condition"
 	"github.com/moqmesh/moqmesh/internal/controlapi/apitypes"
-	"github.com/moqmesh/moqmesh/moq/address"
 )
 
 // A joined relay only dials out, so nothing shows that its own ports are closed. The agents of other relays therefore probe them.
@@ -28,12 +26,14 @@ const (
 
 // reach is what is known about the public ports of a joined relay.
 type reach struct {
+	place    string // such as "port 443 of edge.example.com"
 	udp, tcp port
 	withheld bool // it is not offered to viewers, because it has yet to be reached
 }
 
 // port is one of those ports.
 type port struct {
+	protocol     string
 	url          string                // of its probe
 	results      map[string]portResult // by id of the prober
 	open, closed bool                  // neither = not known yet
@@ -50,8 +50,13 @@ func newReach(relayURL string) reach {
 	if err != nil {
 		return reach{}
 	}
-	hostPort := net.JoinHostPort(u.Hostname(), cmp.Or(u.Port(), address.Port(u.Scheme)))
-	return reach{udp: port{url: apitypes.UDPProbe + hostPort}, tcp: port{url: apitypes.TCPProbe + hostPort}}
+	number := cmp.Or(u.Port(), "443") // the URLs of a fleet are https
+	hostPort := strings.TrimSuffix(u.Host, ":"+u.Port()) + ":" + number
+	return reach{
+		place: "port " + number + " of " + u.Hostname(),
+		udp:   port{protocol: "UDP", url: apitypes.UDPProbe + hostPort},
+		tcp:   port{protocol: "TCP", url: apitypes.TCPProbe + hostPort},
+	}
 }
 
 func (r *reach) ports() []*port { return []*port{&r.udp, &r.tcp} }
@@ -80,19 +85,15 @@ func (p *port) take(now time.Time, by *node, probers []*node, answered bool) {
 // trouble says which ports are closed; "" = none is known to be.
 func (r *reach) trouble() string {
 	var protocols []string
-	var hostPort string
 	for _, p := range r.ports() {
 		if p.closed {
-			var scheme string
-			scheme, hostPort, _ = strings.Cut(p.url, "://")
-			protocols = append(protocols, strings.ToUpper(scheme))
+			protocols = append(protocols, p.protocol)
 		}
 	}
-	host, number, err := net.SplitHostPort(hostPort)
-	if err != nil {
+	if len(protocols) == 0 {
 		return ""
 	}
-	text := "no answer on " + strings.Join(protocols, " and ") + " port " + number + " of " + host
+	text := "no answer on " + strings.Join(protocols, " and ") + " " + r.place
 	if r.withheld {
 		text += ", so it is not offered to viewers"
 	}

@@ -41,8 +41,8 @@ type State struct {
 	Trees bool `json:"trees,omitempty"`
 	// Shortages lists the shared limits that have recently run out.
 	Shortages []apitypes.Shortage `json:"shortages,omitempty"`
-	// Report has what is wrong with its certificates and tokens, and when the first certificate ends.
-	condition.Report
+	// Health has what is wrong with its certificates and tokens, and when the first certificate ends.
+	Health condition.Report `json:"health,omitzero"`
 }
 
 // MaxLinks limits the links in a State.

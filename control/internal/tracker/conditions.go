@@ -23,7 +23,7 @@ func (t *Tracker) noteReportLocked(now time.Time, b heartbeat.Beat) {
 		t.relays = make(map[string]relayReport)
 	}
 	full := b.Admission != nil && b.Admission.Enabled && b.Admission.Saturated
-	t.relays[b.Node] = relayReport{Report: b.Report, admits: b.RelayOK && !full && b.RelayRefuses == "" && b.RelayCertificate == "", at: now}
+	t.relays[b.Node] = relayReport{Report: b.Health, admits: b.RelayOK && !full && b.RelayRefuses == "" && b.RelayCertificate == "", at: now}
 }
 
 // NoteHost is [services.Hosts.Hear].

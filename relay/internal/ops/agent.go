@@ -31,7 +31,7 @@ func (r *Relay) State() admin.State {
 		Links: r.linkCount(), Refuses: r.refuses(), Peers: r.peerLinks(), Boundaries: true,
 		Shortages: r.Accounts.Shortages(time.Now()), Trees: r.asksAPI(),
 	}
-	s.Report = (&selfcheck.Check{Credentials: r.ownCredentials}).Report(time.Now())
+	s.Health = (&selfcheck.Check{Credentials: r.ownCredentials}).Report(time.Now())
 	if store := cmp.Or(r.Certs, r.WebCerts); store != nil {
 		s.CertNames = store.Names()
 	}
