@@ -4,6 +4,7 @@ package up
 
 import (
 	"bytes"
+	"cmp"
 	"errors"
 	"fmt"
 	"io/fs"
@@ -162,4 +163,33 @@ func TestBackupForAnotherUser(t *testing.T) {
 		t.Fatal(err)
 	}
 	m.fails(t, 1, "permission denied", "backup", dir+"/third", "--bin", dir)
+}
+
+func TestRestoreOfAnArchiveOnAnotherDisk(t *testing.T) {
+	t.Parallel()
+	m, disk, file := &upMachine{dir: t.TempDir()}, filepath.Join(t.TempDir(), "recordings"), filepath.Join(t.TempDir(), "backup")
+	testproc.Run(t, "tar", releasedFolder(m.dir))
+	if err := os.Rename(m.dir+"/recordings", disk); err != nil {
+		t.Fatal(err)
+	}
+	m.writeSettings(t, fmt.Sprintf("archive.folder = %q # large\n", disk))
+	testproc.Run(t, "backup", m.command(t, "backup", file, "--recordings"))
+	restore := func(want string, flags ...string) {
+		t.Helper()
+		restored := &upMachine{dir: t.TempDir()}
+		testproc.Run(t, "restore", restored.command(t, append([]string{"restore", file}, flags...)...))
+		want = cmp.Or(want, restored.dir+"/recordings")
+		if got := golden.Read(t, restored.dir+"/up.toml"); got != fmt.Sprintf("archive.folder = %q # large\n", want) {
+			t.Errorf("the settings are %q, want the folder %s", got, want)
+		}
+		testproc.Run(t, "verify", exec.Command(testproc.Program(t, "moqmesh-archive"), "verify", "--folder", want))
+	}
+	restore(disk)
+	(&upMachine{dir: t.TempDir()}).fails(t, 1, disk+" is not empty", "restore", file, "--archive-folder", disk)
+	if err := os.RemoveAll(disk); err != nil {
+		t.Fatal(err)
+	}
+	m.fails(t, 1, "no such file", "backup", "-", "--recordings")
+	restore("")
+	restore(disk, "--archive-folder", disk)
 }

@@ -5,6 +5,7 @@ package up
 import (
 	"context"
 	"fmt"
+	"path/filepath"
 	"slices"
 	"strings"
 	"sync"
@@ -16,6 +17,7 @@ import (
 	"github.com/moqmesh/moqmesh/internal/test/testpostgres"
 	"github.com/moqmesh/moqmesh/internal/test/testproc"
 	"github.com/moqmesh/moqmesh/internal/test/tests3"
+	"github.com/moqmesh/moqmesh/internal/test/testtool"
 	"github.com/moqmesh/moqmesh/internal/timing"
 	"github.com/moqmesh/moqmesh/internal/up/state"
 )
@@ -121,4 +123,21 @@ func TestMoveOnTheAir(t *testing.T) {
 	testproc.Run(t, "tar", releasedFolder(other.dir))
 	other.fails(t, 1, "holds another archive", move(postgres.Database(), "a", tests3.SecretKey)...)
 	other.fails(t, 1, "name an empty one", move(database, "b", tests3.SecretKey)...)
+
+	t.Run("restored beside its database and bucket", func(t *testing.T) {
+		testtool.LongOnly(t) // the archive waits for 45 s
+		file := filepath.Join(t.TempDir(), "backup")
+		testproc.Run(t, "backup", m.command(t, "backup", file))
+		later, _, err := m.api(m.AccountKey).AddStream(t.Context(), "", controlapi.Fields{"namespace": "later"})
+		if err != nil {
+			t.Fatal(err)
+		}
+		restored := m.lose(t)
+		testproc.Run(t, "restore", restored.command(t, "restore", file))
+		restored.start(t, "up")
+		restored.awaitClip(t, recorded)
+		if _, _, err := restored.api(m.AccountKey).Stream(later.ID).Get(t.Context()); err != nil {
+			t.Errorf("a stream from after the backup: %v", err)
+		}
+	})
 }

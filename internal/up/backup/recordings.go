@@ -31,6 +31,7 @@ func (c *creation) addRecordings(ctx context.Context) error {
 		c.note("Left out: the recordings that are in the bucket.")
 	case inBucket:
 		c.note("Left out: the recordings, which are in the bucket. To include what has yet to be uploaded, add --recordings.")
+		return nil // a new folder inherits the bucket's identity, and does not start without the bucket's recordings
 	case !c.Recordings:
 		c.note("Left out: the recordings in %s. To include them, add --recordings.", dir)
 	}
