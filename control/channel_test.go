@@ -5,11 +5,13 @@ import (
 	"net/http"
 	"net/http/httptest"
 	"os"
+	"slices"
 	"strings"
 	"sync"
 	"testing"
 	"time"
 
+	"github.com/moqmesh/moqmesh/internal/condition"
 	"github.com/moqmesh/moqmesh/internal/fleet"
 )
 
@@ -87,6 +89,28 @@ func TestChannelsOfTheFleetFile(t *testing.T) {
 	}
 	if got := read[results](i.call("POST", "/v1/fleet/alerts/test", testOperator, "").want(200)).Channels; len(got) != 2 {
 		t.Errorf("the last good channels are not in use: %+v", got)
+	}
+}
+
+func TestUnusableChannelIsOnlyACondition(t *testing.T) {
+	in := new(inbox)
+	hook := httptest.NewServer(in)
+	defer hook.Close()
+	cfg := fleetSettings(t)
+	cfg.AlertURLFile = write(t, "hook", "not a URL")
+	i := start(t, cfg)
+	raised := func() bool {
+		return slices.ContainsFunc(i.s.conditions.own.Report(time.Now()).Conditions, func(c condition.Condition) bool { return c.Code == condition.ChannelUnusable })
+	}
+	if !raised() {
+		t.Error("no condition is raised")
+	}
+	if err := os.WriteFile(cfg.AlertURLFile, []byte(hook.URL), 0o600); err != nil {
+		t.Fatal(err)
+	}
+	i.s.alerts.RetryChannels()
+	if i.call("POST", "/v1/fleet/alerts/test", testOperator, "").want(200); raised() || in.has("alerts.test") != 1 {
+		t.Errorf("after the cure: raised %v, and the channel got %v", raised(), in.got)
 	}
 }
 

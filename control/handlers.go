@@ -96,7 +96,7 @@ func (s *Server) wire(proxies forwarded.Proxies, guard webhook.Guard) {
 		s.docs, s.tracker, &s.pins, enforcers, new(agentdocs.Handouts), agents, reports, s.planning, s.raise, s.warn,
 	}
 	s.services = &serviceAPI{store: s.store, docs: s.docs, tracker: s.tracker, registry: registry, limits: s.limits, raise: s.raise, warn: s.warn}
-	s.conditions = &conditionWatcher{services: s.services}
+	s.conditions.services = s.services
 	s.relays = fleetAPI{
 		s.store, s.docs, s.tracker, s.alerts, &s.operators, s.boundaries, s.services, s.conditions, &copyCounter{tracker: s.tracker}, s.planning,
 	}

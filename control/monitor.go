@@ -18,10 +18,15 @@ func (s *Server) openFleet(ctx context.Context) (err error) {
 	return err
 }
 
+// channelRetryPeriod is how often the files of an unusable channel for alerts are read again.
+const channelRetryPeriod = 5 * time.Second
+
 // watchFleet advances the tracker's timers and follows the fleet file, until ctx ends.
 func (s *Server) watchFleet(ctx context.Context) error {
 	tick := time.NewTicker(tracker.Period)
 	defer tick.Stop()
+	retry := time.NewTicker(channelRetryPeriod)
+	defer retry.Stop()
 	s.raise(s.tracker.Advance(time.Now()))
 	for {
 		select {
@@ -30,10 +35,10 @@ func (s *Server) watchFleet(ctx context.Context) error {
 		case <-s.tracker.Changed():
 			f, raised := s.tracker.Replace(time.Now())
 			s.logWarnings(f)
-			if err := s.alerts.UseChannels(); err != nil {
-				s.log.Error("the channels for alerts in the fleet file cannot be used; keeping the last good ones", "err", err)
-			}
+			_ = s.alerts.UseChannels() // it logs what cannot be used
 			s.raise(raised)
+		case <-retry.C:
+			s.alerts.RetryChannels()
 		case <-tick.C:
 			s.raise(s.tracker.Advance(time.Now()))
 		}

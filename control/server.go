@@ -94,14 +94,12 @@ func New(ctx context.Context, cfg conf.Control, log *slog.Logger) (*Server, erro
 		return nil, err
 	}
 	s.watch = s.store.NewWatch()
+	s.conditions = new(conditionWatcher)
 	s.alerts = alerting.New(alerting.Config{
-		Store: s.store, Tracker: s.tracker, Raised: s.metrics.alerts, Log: log,
+		Store: s.store, Tracker: s.tracker, Raised: s.metrics.alerts, Log: log, Conditions: &s.conditions.own,
 		Webhook: alerting.Webhook{URLFile: cfg.AlertURLFile, SecretFile: cfg.AlertSecretFile, Format: alert.Format(cfg.AlertFormat)},
 	})
-	if err := s.alerts.UseChannels(); err != nil {
-		s.Close()
-		return nil, err
-	}
+	_ = s.alerts.UseChannels() // a channel that cannot be used is logged and a condition, and no reason to serve nobody
 	s.checkpoint = &checkpoint.Saver{Store: s.store, Tracker: s.tracker, Alerts: s.alerts, Log: log}
 	s.docs = agentdocs.NewCache(s.store, s.tracker, cfg.KeyRotation, cfg.Account.ClosedTokens, log)
 	if err := s.prepareStore(ctx); err != nil {

@@ -12,6 +12,7 @@ import (
 
 	"github.com/moqmesh/moqmesh/control/alert"
 	"github.com/moqmesh/moqmesh/control/internal/tracker"
+	"github.com/moqmesh/moqmesh/internal/condition"
 	"github.com/moqmesh/moqmesh/internal/fleet"
 )
 
@@ -43,6 +44,9 @@ type Manager struct {
 	settled chan fleet.Alert // delivered, or given up
 	acks    acks
 
+	channels   channelState
+	conditions *condition.Set
+
 	ready  atomic.Uint64 // the leader term for which delivered alerts have been read
 	synced time.Time     // when they were last read; used only by Run
 	known  delivered     // used only by Run
@@ -55,13 +59,15 @@ type Config struct {
 	Webhook Webhook
 	Raised  *prometheus.CounterVec // counts alerts by type
 	Log     *slog.Logger
+	// Conditions gets the channels that cannot be used; nil = nobody is told.
+	Conditions *condition.Set
 }
 
 // New returns a Manager without channels: see [Manager.UseChannels].
 func New(cfg Config) *Manager {
 	m := &Manager{log: cfg.Log, store: cfg.Store, tracker: cfg.Tracker, webhook: cfg.Webhook, raised: cfg.Raised, settled: make(chan fleet.Alert, maxPending)}
 	m.group = alert.NewGroup(alert.Config{Log: cfg.Log, Leads: m.Leads, Yield: cfg.Store.Yield, Settled: m.settle})
-	m.channel = m.group
+	m.channel, m.conditions = m.group, cfg.Conditions
 	return m
 }
 
