@@ -46,8 +46,9 @@ type followed struct {
 	place
 	continuity continuity
 	outage     outage
-	wentBack   bool // since the last frame, a subscription was ended with errSkipped
-	returns    int  // since the last frame, so many were ended by confirm
+	wentBack   bool      // since the last frame, a subscription was ended with errSkipped
+	returns    int       // since the last frame, so many were ended by confirm
+	missing    time.Time // when a publisher first lacked the track, since the last frame; zero = none has
 	// former is where the reader was when it concluded without proof that the track is numbered anew; nil = it has not.
 	former *followed
 }
@@ -58,6 +59,9 @@ const (
 	resumeWait = 3 * time.Second
 	// successorWait is how long the announcement of a standby may follow the end of a track.
 	successorWait = 250 * time.Millisecond
+	// trackWait is how long a new publisher may lack a track that has been read before. An ingest announces a broadcast as soon as
+	// its encoder has connected, and learns of the tracks later.
+	trackWait = 10 * time.Second
 	// maxReturns is how often in a row a reader returns to a place that can be fetched, but where subscriptions bring
 	// nothing. Then it concludes that the fetched group is left over from earlier numbers.
 	maxReturns = 5
@@ -67,6 +71,7 @@ var (
 	errReplaced   = fmt.Errorf("the broadcast was announced anew: %w", moq.ErrUnroutable)
 	errRenumbered = fmt.Errorf("the track has other group numbers: %w", moq.ErrCancelled)
 	errSkipped    = fmt.Errorf("the track continues beyond the reader's place: %w", moq.ErrCancelled)
+	errNotYet     = fmt.Errorf("the new publisher does not have the track yet: %w", moq.ErrCancelled)
 	errBehind     = fmt.Errorf("the relay is behind the reader's place: %w", moq.ErrCancelled)
 )
 
@@ -203,7 +208,7 @@ func (f *Follower) read(ctx context.Context, track string, opts moq.SubscribeOpt
 			}
 		}
 		p.pass(time.Now(), frame, v)
-		p.same = identified
+		p.same, p.missing = identified, time.Time{}
 		if v != repeated {
 			f.progress()
 		}
@@ -216,6 +221,9 @@ func (f *Follower) read(ctx context.Context, track string, opts moq.SubscribeOpt
 		p.stuck += time.Since(began)
 	}
 	switch {
+	case errors.Is(err, moq.ErrNotFound) && p.awaitsTrack(time.Now()):
+		f.progress() // it is about to come, so the pauses stay short
+		return errNotYet
 	case !errors.Is(err, errRenumbered):
 	case resuming && f.publisher != 0: // nothing came, so the relay may only be behind us
 		p.doubt()
@@ -224,6 +232,14 @@ func (f *Follower) read(ctx context.Context, track string, opts moq.SubscribeOpt
 		p.lose()
 	}
 	return err
+}
+
+// awaitsTrack reports whether a track that is not found is still expected.
+func (p *followed) awaitsTrack(now time.Time) bool {
+	if p.missing.IsZero() {
+		p.missing = now
+	}
+	return p.continuity.begun && now.Sub(p.missing) < trackWait
 }
 
 // screen looks at a frame of the same publisher from before the reader's place. Either the track is numbered anew, or
