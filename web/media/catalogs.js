@@ -24,9 +24,10 @@ export function subscribeToCatalog(session, broadcast) {
 
 /** Follows a catalog until the function that it returns is called.
  * @param {Session} session @param {string} broadcast
- * @param {{ take: (catalog: Catalog) => void, lost: () => void, early?: Promise<Track | null> | null, rarest?: number }} options lost: a
- *   subscription has ended or was refused; early: one to begin with, unless it was refused; rarest: the longest pause */
-export function followCatalog(session, broadcast, { take, lost, early, rarest = PAUSE }) {
+ * @param {{ take: (catalog: Catalog) => void, lost: () => void, finished?: () => void, early?: Promise<Track | null> | null, rarest?: number }} options lost: a
+ *   subscription has ended or was refused; finished: before that, if the publisher has ended the track;
+ *   early: one to begin with, unless it was refused; rarest: the longest pause */
+export function followCatalog(session, broadcast, { take, lost, finished, early, rarest = PAUSE }) {
   const quit = new AbortController();
   let missing = /** @type {number | null} */ (null); // since when
   const found = (/** @type {Catalog} */ catalog) => {
@@ -38,6 +39,7 @@ export function followCatalog(session, broadcast, { take, lost, early, rarest = 
       const began = performance.now();
       try {
         await readCatalogs(track ?? await subscribeToCatalog(session, broadcast), quit.signal, found);
+        if (!quit.signal.aborted) finished?.();
       } catch {
         // not there yet, or no more
       }

@@ -41,6 +41,9 @@ export class Film extends EventTarget {
   announced = null;
   /** Whether it was live, and is no more. */
   ended = false;
+  /** When the broadcast vanished, or the session was lost, although its publisher had not finished; null: that is not so.
+   * @type {number | null} */
+  interrupted = null;
 
   /** @param {Engine} engine */
   constructor(engine) {
@@ -201,6 +204,7 @@ export class Film extends EventTarget {
     this.#session = session;
     this.#broadcast = broadcast;
     this.#receiver.connection = { session, link, broadcast };
+    if (this.announced !== null) this.interrupted = performance.now();
     this.announced = null;
     this.#say("session", { session, link, broadcast });
     this.#renditions.forgetFailures();
@@ -210,7 +214,8 @@ export class Film extends EventTarget {
       this.#renditions.source = catalog;
       this.#choose();
     };
-    let stop = () => {};
+    let stop = () => {}, complete = false;
+    const finished = () => { complete = true; };
     link.signal.addEventListener("abort", () => stop());
     // The broadcast is usually live, so asking for its catalog now saves a round trip. It is read only after the announcement,
     // which says whose catalog it is.
@@ -223,7 +228,9 @@ export class Film extends EventTarget {
       this.#publisher = publisher;
       this.announced = live ? this.announced ?? performance.now() : null;
       this.ended = !live;
-      stop = live ? followCatalog(session, broadcast, { take, early, lost: () => link.idle() }) : () => {};
+      this.interrupted = live || complete ? null : performance.now();
+      complete = false;
+      stop = live ? followCatalog(session, broadcast, { take, early, finished, lost: () => link.idle() }) : () => {};
       if (!live) early?.then((track) => track?.close());
       early = null;
       this.#receiver.arrival.ring();

@@ -258,7 +258,7 @@ export class Pipeline {
     return stateOf(now, {
       ...facts, paused: this.#paused, unsupported: screen.failures.video !== "", flows: screen.flows || facts.played && this.#resting,
       ended: film.ended, tracks: film.qualities.list.length + film.audioTracks.list.length > 0, linked: seat.session?.since ?? null,
-      announced: film.announced, recording: screen.rewind.state, obstacle: seat.obstacle, denial: seat.denial,
+      announced: film.announced, interrupted: film.interrupted, recording: screen.rewind.state, obstacle: seat.obstacle, denial: seat.denial,
     });
   }
 

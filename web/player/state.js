@@ -3,6 +3,9 @@
 /** Milliseconds: how long a relay has to announce a broadcast that is live, and a broadcast to list its tracks. */
 const ANNOUNCE = 1000, CATALOG = 3000;
 
+/** Milliseconds for which an interrupted broadcast is expected back, as after the restart of a server. HLS playlists wait as long. */
+const RETURN = 10_000;
+
 /** Why a relay keeps the player out. @typedef {"untrusted" | "unauthorized" | "rejected" | "expired" | "forbidden"} Denial */
 
 /** Why the player has no session. @typedef {"queued" | "full" | "unreachable" | "refused"} Obstacle */
@@ -19,6 +22,7 @@ const ANNOUNCE = 1000, CATALOG = 3000;
  * @property {boolean} flows media is arriving
  * @property {boolean} played media has arrived before
  * @property {boolean} ended the broadcast was live, and is no more
+ * @property {number | null} [interrupted] when it vanished although its publisher had not finished; null: it has not
  * @property {boolean} tracks it has video or audio
  * @property {number | null} linked when the session began; null: there is none
  * @property {number | null} announced when the relay announced the broadcast; null: it is not live
@@ -35,6 +39,8 @@ export function stateOf(now, facts) {
   if (facts.flows) return recording ? "replay" : "live";
   if (recording === "finished") return "ended";
   if (denial) return denial;
+  const expected = announced === null && !recording && now - (facts.interrupted ?? -Infinity) < RETURN;
+  if (expected) return (linked === null ? obstacle : null) ?? "reconnecting";
   // A relay that refuses a viewer does so in the first moments of a session.
   if (linked === null || now - linked < ANNOUNCE) return obstacle ?? (recording === "waiting" && linked !== null ? "buffering" : facts.ended && !recording ? "ended" : facts.played ? "reconnecting" : "connecting");
   if (recording) return recording === "absent" ? "unrecorded" : "buffering";

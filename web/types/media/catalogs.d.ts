@@ -5,11 +5,13 @@
 export function subscribeToCatalog(session: Session, broadcast: string): Promise<import("../moq.js").Track>;
 /** Follows a catalog until the function that it returns is called.
  * @param {Session} session @param {string} broadcast
- * @param {{ take: (catalog: Catalog) => void, lost: () => void, early?: Promise<Track | null> | null, rarest?: number }} options lost: a
- *   subscription has ended or was refused; early: one to begin with, unless it was refused; rarest: the longest pause */
-export function followCatalog(session: Session, broadcast: string, { take, lost, early, rarest }: {
+ * @param {{ take: (catalog: Catalog) => void, lost: () => void, finished?: () => void, early?: Promise<Track | null> | null, rarest?: number }} options lost: a
+ *   subscription has ended or was refused; finished: before that, if the publisher has ended the track;
+ *   early: one to begin with, unless it was refused; rarest: the longest pause */
+export function followCatalog(session: Session, broadcast: string, { take, lost, finished, early, rarest }: {
     take: (catalog: Catalog) => void;
     lost: () => void;
+    finished?: () => void;
     early?: Promise<Track | null> | null;
     rarest?: number;
 }): () => void;

@@ -9,6 +9,9 @@ export class Film extends EventTarget {
     announced: number | null;
     /** Whether it was live, and is no more. */
     ended: boolean;
+    /** When the broadcast vanished, or the session was lost, although its publisher had not finished; null: that is not so.
+     * @type {number | null} */
+    interrupted: number | null;
     set audioOnly(audioOnly: boolean);
     /** Whether the viewer has chosen audio alone. */
     get audioOnly(): boolean;

@@ -10,6 +10,7 @@
  * @property {boolean} flows media is arriving
  * @property {boolean} played media has arrived before
  * @property {boolean} ended the broadcast was live, and is no more
+ * @property {number | null} [interrupted] when it vanished although its publisher had not finished; null: it has not
  * @property {boolean} tracks it has video or audio
  * @property {number | null} linked when the session began; null: there is none
  * @property {number | null} announced when the relay announced the broadcast; null: it is not live
@@ -59,6 +60,10 @@ export type Facts = {
      * the broadcast was live, and is no more
      */
     ended: boolean;
+    /**
+     * when it vanished although its publisher had not finished; null: it has not
+     */
+    interrupted?: number | null;
     /**
      * it has video or audio
      */
