@@ -25,6 +25,7 @@ import (
 	"github.com/moqmesh/moqmesh/internal/httpclient"
 	"github.com/moqmesh/moqmesh/internal/logging"
 	"github.com/moqmesh/moqmesh/internal/proc"
+	"github.com/moqmesh/moqmesh/internal/service"
 	"github.com/moqmesh/moqmesh/internal/service/expiry"
 	"github.com/moqmesh/moqmesh/internal/service/httpserve"
 	"github.com/moqmesh/moqmesh/internal/throttle"
@@ -59,6 +60,7 @@ type Server struct {
 	room       *room
 	handshakes *handshakes
 	evicting   sync.WaitGroup
+	restarting atomic.Bool // whether the server stops only to be started again, so that its encoders will return
 
 	limited    [len(limitNames)]atomic.Uint64 // refusals and evictions, in the order of limitNames
 	limitLines throttle.Lines                 // by account
@@ -106,7 +108,10 @@ func (s *Server) start(ctx context.Context) (run func(context.Context) error, er
 	g, serving := errgroup.WithContext(serving)
 	run = func(ctx context.Context) error {
 		defer s.endAll()
-		defer context.AfterFunc(ctx, stop)()
+		defer context.AfterFunc(ctx, func() {
+			s.restarting.Store(service.Restarting(ctx))
+			stop()
+		})()
 		return g.Wait()
 	}
 	if err := s.listen(serving, g); err != nil {
@@ -436,6 +441,8 @@ func (s *Server) finish(e *encoder) {
 	}
 }
 
+var errRestarting = errors.New("the ingest is restarting")
+
 // end withdraws a broadcast, unless its encoder has come back.
 func (s *Server) end(b *broadcast) {
 	b.mu.Lock()
@@ -447,6 +454,10 @@ func (s *Server) end(b *broadcast) {
 	b.mu.Unlock()
 	s.forget(b)
 	defer b.lease.release()
+	if s.restarting.Load() { // finished tracks would tell viewers, playlists and recordings that the show is over
+		b.up.abort(errRestarting)
+		return
+	}
 	_ = b.w.Close() // the broadcast is over, whatever became of its last catalog
 	if err := b.up.close(); err != nil {
 		s.log.Warn("broadcast ended before all was delivered", "broadcast", b.name, "err", err)

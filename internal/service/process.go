@@ -52,14 +52,19 @@ func Main(run func(context.Context, *Process) int) {
 	signal.Notify(hangups, syscall.SIGHUP)
 	signal.Notify(stops, os.Interrupt, syscall.SIGTERM)
 	p := &Process{Args: os.Args[1:], Environ: os.Environ(), Stdin: os.Stdin, Stdout: os.Stdout, Stderr: os.Stderr, Hangups: hangups}
-	ctx, stop := context.WithCancel(context.Background())
+	ctx, stop := context.WithCancelCause(context.Background())
 	supervised := os.Getenv(Supervised) != ""
 	if supervised {
 		signal.Ignore(syscall.SIGPIPE)
+		if RestartSignal != nil {
+			signal.Notify(stops, RestartSignal)
+		}
 	}
 	go func() {
-		<-stops
-		if stop(); supervised {
+		if <-stops == RestartSignal {
+			stop(errRestart)
+		}
+		if stop(nil); supervised {
 			return
 		}
 		second := <-stops

@@ -92,13 +92,16 @@ func serve[C any](ctx context.Context, r *reloader[C]) error {
 	}
 	var background sync.WaitGroup
 	defer background.Wait()
-	running, stop := context.WithCancel(context.WithoutCancel(ctx))
-	defer stop()
+	running, stop := context.WithCancelCause(context.WithoutCancel(ctx))
+	defer stop(nil)
 	notify.Tell(notify.Ready)
 	defer context.AfterFunc(ctx, func() {
 		r.log.Info("shutdown signal received; draining sessions (signal again to exit immediately)")
 		notify.Tell(notify.Stopping)
-		stop()
+		if Restarting(ctx) {
+			stop(errRestart)
+		}
+		stop(nil)
 	})()
 	reloading, done := context.WithCancel(context.WithoutCancel(ctx)) // also during a long drain
 	defer done()
