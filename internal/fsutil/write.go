@@ -23,6 +23,9 @@ type Options struct {
 	// TempSuffix gives the temporary file a fixed name, so that crashes leave at most one behind. Without it the name
 	// is random, and several programs can write the same file.
 	TempSuffix string
+	// Disposable overwrites an existing file in place if the disk has no room for a second one. A reader or a crash can then find
+	// a mixture, so it is for files that are written again at each start.
+	Disposable bool
 
 	Root *os.Root             // that names are confined to; nil = none
 	Sync func(*os.File) error // makes a file or folder durable; nil = [os.File.Sync]
@@ -30,6 +33,14 @@ type Options struct {
 
 // WriteFile writes a file so that readers see the old content or the new one, even after a power failure.
 func WriteFile(name string, content []byte, o Options) error {
+	err := replace(name, content, o)
+	if o.Disposable && IsFull(err) && overwrite(name, content, o) == nil {
+		return nil
+	}
+	return err
+}
+
+func replace(name string, content []byte, o Options) error {
 	f, err := Create(name, o)
 	if err != nil {
 		return err

@@ -79,8 +79,8 @@ func (l *Log) Tail() string {
 	return string(bytes.Join(lines[max(0, len(lines)-tailLines):], []byte("\n")))
 }
 
-// explain adds the last lines to an error.
-func (l *Log) explain(err error) error {
+// Explain adds the last lines to an error.
+func (l *Log) Explain(err error) error {
 	if tail := l.Tail(); tail != "" {
 		return fmt.Errorf("%w; the end of its log:\n%s", err, tail)
 	}

@@ -20,6 +20,7 @@ type Process struct {
 	Cmd    *exec.Cmd
 	Exited chan struct{} // closed once it has exited and its output is written
 	Err    error         // the result of [exec.Cmd.Wait]; valid after Exited
+	Output *os.File      // the pipe from which a [Service] reads what it writes; nil for other processes
 }
 
 // Start starts cmd. A nil Stderr becomes a new [Log], and a nil Stdout goes where Stderr does.
@@ -32,22 +33,25 @@ func Start(name string, cmd *exec.Cmd) (*Process, error) {
 	}
 	bindToParent(cmd)
 	p := &Process{Name: name, Cmd: cmd, Exited: make(chan struct{})}
-	startedc := make(chan error)
-	go func() {
-		// Linux signals the child when the thread that started it exits, so no other goroutine may end that thread.
-		runtime.LockOSThread()
-		defer runtime.UnlockOSThread()
-		err := cmd.Start()
-		startedc <- err
-		if err == nil {
-			p.Err = cmd.Wait()
-			close(p.Exited)
-		}
-	}()
-	if err := <-startedc; err != nil {
-		return nil, fmt.Errorf("start %s: %w", name, err)
+	if err := p.run(cmd.Start, cmd.Wait); err != nil {
+		return nil, err
 	}
 	return p, nil
+}
+
+// run calls start, and after its success has wait called in the background.
+func (p *Process) run(start, wait func() error) error {
+	var err error
+	onLastingThread(func() { err = start() }, func() {
+		if err == nil {
+			p.Err = wait()
+			close(p.Exited)
+		}
+	})
+	if err != nil {
+		return fmt.Errorf("start %s: %w", p.Name, err)
+	}
+	return nil
 }
 
 // StartPiped is like [Start], and also returns the program's standard output, which the caller closes. Unlike
@@ -118,7 +122,7 @@ func (p *Process) Explain(err error) error {
 	}
 	err = fmt.Errorf("%s: %w", p.Name, err)
 	if log, ok := p.Cmd.Stderr.(*Log); ok {
-		return log.explain(err)
+		return log.Explain(err)
 	}
 	return err
 }

@@ -65,7 +65,7 @@ func (p *Process) Await(ctx context.Context, timeout time.Duration, ready Probe)
 // Await waits up to 15 seconds until the service, which another goroutine runs, is ready.
 func (s Service) Await(ctx context.Context, ready Probe) error {
 	if err := poll(ctx, serviceTimeout, ready); err != nil {
-		return s.Log.explain(fmt.Errorf("%s: %w", s.Name, err))
+		return s.Log.Explain(fmt.Errorf("%s: %w", s.Name, err))
 	}
 	return nil
 }

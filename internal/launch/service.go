@@ -6,7 +6,6 @@ import (
 	"fmt"
 	"io"
 	"os"
-	"os/exec"
 	"time"
 
 	"github.com/moqmesh/moqmesh/internal/fsutil"
@@ -37,9 +36,17 @@ type Service struct {
 	Kill <-chan struct{}
 	// Drain is how long the program is set to go on working after its stop signal. It is killed 15 seconds after that.
 	Drain time.Duration
-	// Started, unless nil, is called with each process of the program.
+	// Restart, unless nil, is the stop signal when the context of Run ends with [ErrRestart].
+	Restart os.Signal
+	// Alive, unless nil, is asked every second. A program that hangs is killed, which is an end like any other.
+	Alive Probe
+	// Steady, unless nil, is called when a process that has run for MaxAgain is alive.
+	Steady func()
+	// Adopt, unless nil, takes the place of the first process.
+	Adopt *Child
+	// Started, unless nil, is called with each process of the program. [Exec] does not come between its start and that call.
 	Started func(*Process)
-	// Ended, unless nil, is called when the program has ended by itself or cannot be started. The error has the end of its log.
+	// Ended, unless nil, is called when the program has ended by itself, has hung, or cannot be started.
 	Ended func(error)
 }
 
@@ -49,15 +56,16 @@ func (s Service) Run(ctx context.Context) error {
 	for wait := time.Duration(0); ; {
 		began := time.Now()
 		killed, err := s.once(ctx)
+		s.Adopt = nil
 		if err == nil {
 			return nil
 		}
 		if s.Ended != nil {
-			s.Ended(s.Log.explain(err))
+			s.Ended(err)
 		}
 		ran := time.Since(began)
 		if s.MaxAgain == 0 && (s.Again == 0 || !killed && ran < s.Again) {
-			return s.Log.explain(err)
+			return s.Log.Explain(err)
 		}
 		if wait = max(min(2*wait, s.MaxAgain), s.Again); ran >= s.MaxAgain {
 			wait = s.Again
@@ -74,20 +82,14 @@ func (s Service) Run(ctx context.Context) error {
 
 // once runs the program until it exits, which is an error, or ctx ends. killed reports that a signal ended it.
 func (s Service) once(ctx context.Context) (killed bool, err error) {
-	if ctx.Err() != nil {
+	if ctx.Err() != nil && s.Adopt == nil {
 		return false, nil
 	}
-	cmd := exec.Command(s.Program, s.Args...)
-	cmd.Env, cmd.Stderr, cmd.WaitDelay = append(os.Environ(), s.Env...), s.Log, serviceTimeout
-	cmd.ExtraFiles = s.Files
-	p, err := Start(s.Name, cmd)
+	p, err := s.begin(s.Adopt)
 	if err != nil {
 		return false, err
 	}
-	defer p.Stop(os.Interrupt, s.Drain+serviceTimeout)
-	if s.Started != nil {
-		s.Started(p)
-	}
+	defer s.stop(ctx, p)
 	if s.PIDFile != "" {
 		if err := writePID(s.PIDFile, p.PID()); err != nil && s.MaxAgain == 0 {
 			return false, err
@@ -95,20 +97,52 @@ func (s Service) once(ctx context.Context) (killed bool, err error) {
 			_, _ = fmt.Fprintf(s.Notices, "%s: %v\n", s.Name, err)
 		}
 	}
+	watching, stopWatching := context.WithCancel(ctx)
+	defer stopWatching()
+	hung := make(chan error, 1)
+	if s.Alive != nil {
+		go func() { hung <- s.watch(watching, p) }()
+	}
 	select {
 	case <-s.Kill:
 		p.Kill()
+	case err := <-hung:
+		if err != nil {
+			p.Kill()
+			return true, fmt.Errorf("%s has %w", s.Name, err)
+		}
 	case <-p.Exited:
 	case <-ctx.Done():
 	}
-	if ctx.Err() != nil {
+	switch {
+	case ctx.Err() != nil:
 		return false, nil
+	case p.Cmd.ProcessState == nil: // an adopted child had exited before
+		return true, fmt.Errorf("%s has ended", s.Name)
 	}
-	return !cmd.ProcessState.Exited(), fmt.Errorf("%s has ended (%v)", s.Name, cmd.ProcessState)
+	return !p.Cmd.ProcessState.Exited(), fmt.Errorf("%s has ended (%v)", s.Name, p.Cmd.ProcessState)
 }
+
+// stop ends a process, unless it has exited.
+func (s Service) stop(ctx context.Context, p *Process) {
+	if Thaw != nil {
+		p.Signal(Thaw) // a stopped process takes no stop signal
+	}
+	if s.Restart != nil && errors.Is(context.Cause(ctx), ErrRestart) {
+		p.Signal(s.Restart)
+		select {
+		case <-p.Exited:
+		case <-time.After(time.Second): // a program that has only just started ignores that signal
+		}
+	}
+	p.Stop(os.Interrupt, s.StopTimeout())
+}
+
+// StopTimeout returns how long the program may take to stop before it is killed.
+func (s Service) StopTimeout() time.Duration { return s.Drain + serviceTimeout }
 
 // writePID replaces the file at once: agents and people read it at any time, and must not find it empty.
 func writePID(name string, pid int) error {
 	noSync := func(*os.File) error { return nil } // the id means nothing after a reboot
-	return fsutil.WriteFile(name, fmt.Appendln(nil, pid), fsutil.Options{Mode: 0o600, Sync: noSync})
+	return fsutil.WriteFile(name, fmt.Appendln(nil, pid), fsutil.Options{Mode: 0o600, Sync: noSync, Disposable: true})
 }
