@@ -21,12 +21,16 @@ import (
 	"github.com/moqmesh/moqmesh/internal/cli/mediacmd"
 	"github.com/moqmesh/moqmesh/internal/cli/tokencmd"
 	"github.com/moqmesh/moqmesh/internal/cli/upcmd"
+	"github.com/moqmesh/moqmesh/internal/launch"
 	"github.com/moqmesh/moqmesh/internal/manual"
 	"github.com/moqmesh/moqmesh/relay/conf"
 )
 
+func init() { runtime.LockOSThread() } // for launch.Main
+
 func main() {
-	os.Exit(run(cli.UntilSignal(), os.Args[1:], cli.Streams{In: os.Stdin, Out: os.Stdout, Err: os.Stderr}))
+	ctx := cli.UntilSignal()
+	launch.Main(func() int { return run(ctx, os.Args[1:], cli.Streams{In: os.Stdin, Out: os.Stdout, Err: os.Stderr}) })
 }
 
 func commands() []cli.Command {

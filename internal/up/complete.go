@@ -9,6 +9,7 @@ import (
 	"path/filepath"
 	"reflect"
 	"slices"
+	"time"
 
 	"github.com/moqmesh/moqmesh/internal/up/parts"
 	"github.com/moqmesh/moqmesh/internal/up/plan"
@@ -18,10 +19,13 @@ import (
 // complete adds to a loaded layout what depends on the machine: the transcoder, memory, inner ports, keys and the certificate. It
 // takes from the running layout, if there is one, what the settings leave as it is. It disturbs nothing that runs.
 func (m *machine) complete(ctx context.Context, p, running *layout) error {
+	if err := p.locate(p.checkArchive()).Err(); err != nil {
+		return err
+	}
 	m.chooseTranscoder(ctx, p, running)
-	for part := range p.layers() {
-		if _, err := exec.LookPath(filepath.Join(m.options.Bin, "moqmesh-"+part)); err != nil && part != plan.FleetPart {
-			return fmt.Errorf("moqmesh-%s is missing from %s: install all programs there, or name their folder with --bin", part, m.options.Bin)
+	if running == nil {
+		if err := m.findPrograms(p); err != nil {
+			return err
 		}
 	}
 	if err := p.divideMemory(); err != nil {
@@ -30,7 +34,7 @@ func (m *machine) complete(ctx context.Context, p, running *layout) error {
 	if running == nil || !reflect.DeepEqual(p.budget, running.budget) {
 		m.say("%v", p.budget)
 	}
-	if err := p.choosePorts(ctx, running); err != nil {
+	if err := p.choosePorts(ctx, running, m.inherited); err != nil {
 		return err
 	}
 	if err := m.openCertificate(ctx, p, running); err != nil {
@@ -47,9 +51,23 @@ func (m *machine) complete(ctx context.Context, p, running *layout) error {
 	return errors.Join(plan.WriteServerKeys(m.folder), p.readMeterKey())
 }
 
+// findPrograms refuses to start without a program, unless an earlier one stands in for it.
+func (m *machine) findPrograms(p *layout) error {
+	for part := range p.layers() {
+		if _, err := exec.LookPath(filepath.Join(m.options.Bin, "moqmesh-"+part)); err != nil && part != plan.FleetPart && m.fallbacks[part] == nil {
+			return fmt.Errorf("moqmesh-%s is missing from %s: install all programs there, or name their folder with --bin", part, m.options.Bin)
+		}
+	}
+	return nil
+}
+
 // chooseTranscoder leaves a running transcoder in place unless its settings have changed: a trial of ffmpeg can fail on a busy machine.
 func (m *machine) chooseTranscoder(ctx context.Context, p, running *layout) {
 	if running != nil && running.noTranscoder == "" && reflect.DeepEqual(p.Transcode, running.Transcode) {
+		return
+	}
+	if m.inherited != nil { // the public port is waiting, and the earlier program has just decided
+		p.noTranscoder = m.inherited.NoTranscoder
 		return
 	}
 	for _, warning := range p.findFFmpeg(ctx) {
@@ -61,8 +79,13 @@ func (m *machine) chooseTranscoder(ctx context.Context, p, running *layout) {
 }
 
 // choosePorts checks the public ports that are not open yet, and chooses the inner ones.
-func (p *layout) choosePorts(ctx context.Context, running *layout) (err error) {
+func (p *layout) choosePorts(ctx context.Context, running *layout, inherited *handover) (err error) {
 	member := p.member != nil
+	if inherited != nil { // the earlier program has checked the public ones
+		p.inner, err = p.freePorts()
+		p.inner.keep(inherited.Inner)
+		return err
+	}
 	if running == nil {
 		if err := p.awaitPorts(ctx, member); err != nil {
 			return err
@@ -88,6 +111,10 @@ func (m *machine) openCertificate(ctx context.Context, p, running *layout) (err 
 		return err
 	}
 	if p.local() {
+		if m.inherited != nil { // browsers that are watching have its fingerprint
+			pair, _ := m.folder.Read(state.Certificate) // otherwise they have to ask for the new one
+			p.certs.Store.Resume([]byte(pair), time.Now())
+		}
 		p.pin = p.certs.Store.SHA256()
 	}
 	return nil
@@ -97,7 +124,7 @@ func (m *machine) openCertificate(ctx context.Context, p, running *layout) (err 
 func (m *machine) enact(p *layout) error {
 	old := m.latest.Swap(p)
 	if old == nil || !reflect.DeepEqual(old.Settings, p.Settings) {
-		router := p.router(m.frontSecret)
+		router := p.router(m.frontSecret, &m.holds)
 		m.routes.Store(&router)
 	}
 	if err := p.budget.limitFront(); err != nil {
@@ -110,4 +137,10 @@ func (m *machine) enact(p *layout) error {
 }
 
 // route passes a request on the public port to the router of the current layout.
-func (m *machine) route(w http.ResponseWriter, r *http.Request) { (*m.routes.Load()).ServeHTTP(w, r) }
+func (m *machine) route(w http.ResponseWriter, r *http.Request) {
+	if r.URL.Path == alivePath {
+		w.WriteHeader(http.StatusNoContent)
+		return
+	}
+	(*m.routes.Load()).ServeHTTP(w, r)
+}

@@ -12,6 +12,7 @@ import (
 	"github.com/moqmesh/moqmesh/internal/service/expiry"
 	"github.com/moqmesh/moqmesh/internal/service/httpserve"
 	"github.com/moqmesh/moqmesh/internal/up/parts"
+	"github.com/moqmesh/moqmesh/internal/up/plan"
 )
 
 // maxConnections keeps the connections to the API and the archive within the 28,232 ports that Linux has for them by default.
@@ -19,7 +20,7 @@ const maxConnections = 25_000
 
 // router forwards each request on the public port to its part. The first segment of a broadcast's name is a scope
 // such as tn_x, so it cannot be one of these.
-func (p *layout) router(secret string) http.Handler {
+func (p *layout) router(secret string, holds *parts.Holds) http.Handler {
 	to := func(path, scheme, addr, name string) http.Handler {
 		return parts.Forward(path, &url.URL{Scheme: scheme, Host: addr, Path: "/"}, "The "+name+" is not answering.")
 	}
@@ -28,20 +29,22 @@ func (p *layout) router(secret string) http.Handler {
 		return parts.ForwardOverTrunk(path, addr, secret, "The "+name+" is not answering.")
 	}
 	relay := live("/", p.inner.relayWeb, "relay")
-	if p.member != nil {
+	if p.member != nil { // its viewers have other relays to go to, so they are not kept waiting
 		return relay
 	}
+	relay = holds.Guard(plan.RelayPart, relay)
 	whip := "http"
 	if p.RTMPSPort != 0 { // an ingest with a certificate uses it for WHIP too
 		whip = "https"
 	}
-	api := to("/", "http", p.inner.api, "control API")
+	api := holds.Guard(plan.ControlPart, to("/", "http", p.inner.api, "control API"))
 	byPath := map[string]http.Handler{
-		"hls": live("/hls/", p.inner.hls, "HLS server"), "archive": to("/archive/", "http", p.inner.archive, "archive"),
-		"fetch": relay, "announced": relay, "ready": relay, "certificate.sha256": relay, "certificates.json": relay,
+		"hls":     holds.Guard(plan.HLSPart, live("/hls/", p.inner.hls, "HLS server")),
+		"archive": holds.Guard(plan.ArchivePart, to("/archive/", "http", p.inner.archive, "archive")),
+		"fetch":   relay, "announced": relay, "ready": relay, "certificate.sha256": relay, "certificates.json": relay,
 	}
 	if p.WHIPPort != 0 {
-		byPath["whip"] = routeWHIP(to("/", whip, p.inner.whip, "ingest"), to("/whip/", whip, p.inner.whip, "ingest"))
+		byPath["whip"] = holds.Guard(plan.IngestPart, routeWHIP(to("/", whip, p.inner.whip, "ingest"), to("/whip/", whip, p.inner.whip, "ingest")))
 	}
 	return http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
 		first, _, _ := strings.Cut(strings.TrimPrefix(r.URL.Path, "/"), "/")

@@ -26,8 +26,9 @@ type layout struct {
 	budget   budget
 	certs    servertls.Certificates
 
-	overriding   []string // flags whose settings are in the file too
-	noTranscoder string   // why a server runs none; "" = it does
+	locate       func(config.Problems) config.Problems // adds their places in the settings
+	overriding   []string                              // flags whose settings are in the file too
+	noTranscoder string                                // why a server runs none; "" = it does
 }
 
 // innerPorts are the addresses on loopback.

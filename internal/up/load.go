@@ -23,9 +23,11 @@ type Options struct {
 	Flags map[string]string
 	// API and Ticket are set to join a fleet.
 	API, Ticket string
-	DefaultName string // used, and remembered, if no setting has a name
-	Bin         string // folder of the programs
-	Verbose     bool   // pass on the whole logs, and not only warnings
+	DefaultName string   // used, and remembered, if no setting has a name
+	Bin         string   // folder of the programs
+	Program     string   // path of this program
+	OutputFlags []string // those on the command line that say what is printed; an upgrade passes them on
+	Verbose     bool     // pass on the whole logs, and not only warnings
 	Notices     io.Writer
 	// Hangups asks for a reload with each value.
 	Hangups <-chan os.Signal
@@ -69,6 +71,7 @@ func load(o Options) (state.Record, *layout, error) {
 		}
 		return p.take(s)
 	})
+	p.locate = report.Locate
 	record.Names = past
 	if !p.local() {
 		record.Names = append([]string{p.Name}, p.EarlierNames...)
@@ -94,6 +97,7 @@ func overriding(flags map[string]string, file string) (found []string) {
 // is judged like a server, so that one settings file can serve both.
 func (p *layout) take(s *Settings) config.Problems {
 	found := append(s.complete(p.folder.Path("acme")), s.checkStore()...)
+	found = append(found, s.checkAbsolute()...)
 	if p.Settings = *s; found != nil {
 		return found
 	}
@@ -110,21 +114,32 @@ func exampleServer(s Settings, folder state.Folder) map[string]plan.Layers {
 	return server.layers()
 }
 
+// exampleFolder stands for the state folder in settings that are only checked.
+const exampleFolder state.Folder = "/"
+
 // Checker lets "moqmesh check" validate a settings file.
 func Checker() service.Checker {
+	var file string // that is being checked
 	return service.Settings[Settings]{
 		Schema: Schema, What: "moqmesh up",
 		Validate: func(s *Settings, r *config.Report) config.Problems {
+			file = r.File
 			if len(r.Origins) == 0 && filepath.Base(r.File) != state.SettingsFile { // or every empty file would be taken for ours
 				return config.Problems{{Text: "no settings"}}
 			}
 			if s.Name == "" && s.PublicURL == "" { // it may be on the command line
 				s.Name = "live.example.com"
 			}
-			return (&layout{folder: "/"}).take(s)
+			return (&layout{folder: exampleFolder}).take(s)
 		},
 		Check: func(ctx context.Context, s Settings) config.Problems {
-			return checkFiles(ctx, exampleServer(s, "/"))
+			found := s.checkAccess(ctx, file)
+			for _, p := range checkFiles(ctx, exampleServer(s, exampleFolder)) {
+				if !slices.ContainsFunc(found, func(known config.Problem) bool { return known.Key == p.Key }) {
+					found = append(found, p)
+				}
+			}
+			return found
 		},
 		Advice: func(s Settings) config.Problems { return s.tls().Advice() },
 	}

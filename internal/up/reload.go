@@ -4,23 +4,15 @@ import (
 	"context"
 	"errors"
 	"fmt"
-	"maps"
 	"os"
-	"slices"
 	"strings"
 
-	"github.com/moqmesh/moqmesh/internal/up/parts"
+	"github.com/moqmesh/moqmesh/internal/condition"
 	"github.com/moqmesh/moqmesh/internal/up/plan"
+	"github.com/moqmesh/moqmesh/internal/up/state"
 )
 
-// restartOrder lists the parts that are restarted together. The API comes first, since it has to be at least as new as the
-// others, and since viewers and encoders do not notice its restart.
-var restartOrder = [][]string{
-	{plan.ControlPart}, {plan.MeterPart},
-	{plan.RelayPart, plan.ArchivePart, plan.HLSPart, plan.TranscodePart, plan.IngestPart},
-}
-
-var errStarting = errors.New("the service is still starting: try again when it is ready, or restart it")
+var errStarting = fmt.Errorf("%w: the service is still starting. Try again when it is ready, or restart it", state.ErrNotListening)
 
 // Changes is what a reload or an upgrade has done, by the names of the parts.
 type Changes struct {
@@ -55,6 +47,9 @@ func (c Changes) String() string {
 // makeChanges runs what other goroutines pass to change, one at a time, until ctx ends.
 func (m *machine) makeChanges(ctx context.Context) error {
 	m.running.Store(true)
+	if m.inherited != nil {
+		m.finishUpgrade(ctx)
+	}
 	for {
 		select {
 		case change := <-m.changes:
@@ -86,6 +81,9 @@ func (m *machine) change(ctx context.Context, do func(context.Context) (Changes,
 func (m *machine) reload(ctx context.Context, flags map[string]string) (Changes, error) {
 	return m.change(ctx, func(ctx context.Context) (Changes, error) {
 		changes, err := m.reconfigure(ctx, flags)
+		if len(flags) == 0 || err == nil { // refused flags are not remembered, so they would not stop the next start
+			m.conditions.Note(condition.SettingsRefused, "", firstLine(err))
+		}
 		if err != nil {
 			m.say("Not reloaded: %v", err)
 		} else {
@@ -93,6 +91,15 @@ func (m *machine) reload(ctx context.Context, flags map[string]string) (Changes,
 		}
 		return changes, err
 	})
+}
+
+// firstLine leaves out the rest of an error, which may quote a log. nil stays nil.
+func firstLine(err error) error {
+	if err == nil {
+		return nil
+	}
+	line, _, _ := strings.Cut(err.Error(), "\n")
+	return errors.New(line)
 }
 
 func (m *machine) reloadOnHangups(ctx context.Context) {
@@ -110,11 +117,7 @@ func (m *machine) reloadOnHangups(ctx context.Context) {
 // If one of them does not start, it returns to the running layout.
 func (m *machine) reconfigure(ctx context.Context, flags map[string]string) (Changes, error) {
 	running := m.current()
-	record, next, err := load(Options{Folder: m.folder, Flags: flags})
-	if err == nil {
-		next.member, record.Member = running.member, running.member
-		err = m.complete(ctx, next, running)
-	}
+	record, next, err := m.nextLayout(ctx, flags)
 	if err != nil {
 		return Changes{}, fmt.Errorf("%w\nThe service goes on unchanged", err)
 	}
@@ -126,10 +129,25 @@ func (m *machine) reconfigure(ctx context.Context, flags map[string]string) (Cha
 		return Changes{}, m.rollBack(ctx, running, err)
 	}
 	m.record = record
+	m.noteArchive()
+	for _, warning := range next.locate(next.checkChannels()) {
+		changes.Warnings = append(changes.Warnings, warning.Error()+"; "+warning.Later)
+	}
 	for _, flag := range next.overriding {
 		changes.Warnings = append(changes.Warnings, fmt.Sprintf("the remembered flag --%s overrides the settings file. To remove it, reload once with --%[1]s=", flag))
 	}
 	return changes, nil
+}
+
+// nextLayout returns the record and the complete layout that follow from the folder and further flags.
+func (m *machine) nextLayout(ctx context.Context, flags map[string]string) (state.Record, *layout, error) {
+	record, next, err := load(Options{Folder: m.folder, Flags: flags})
+	if err != nil {
+		return record, nil, err
+	}
+	running := m.current()
+	next.member, record.Member = running.member, running.member
+	return record, next, m.complete(ctx, next, running)
 }
 
 func (m *machine) rollBack(ctx context.Context, to *layout, cause error) error {
@@ -164,48 +182,6 @@ func (m *machine) switchTo(ctx context.Context, p *layout) (changes Changes, err
 		}
 		changes.Restarted = append(changes.Restarted, frontPart)
 	}
-	for _, names := range restartOrder {
-		stage, err := m.runner.Replace(m.updateParts(names, &changes)...)
-		if err != nil {
-			return changes, err
-		}
-		if failed := stage.AwaitFirstStart(ctx); len(failed) > 0 {
-			return changes, errors.Join(slices.Collect(maps.Values(failed))...)
-		}
-	}
-	return changes, nil
-}
-
-// updateParts brings those of some parts to the current layout that need no new process, and returns the others.
-func (m *machine) updateParts(names []string, changes *Changes) (toStart []parts.Part) {
-	wanted := m.current().layers()
-	for _, name := range names {
-		old, runs := m.runner.Running(name)
-		if _, stays := wanted[name]; !stays {
-			if runs {
-				m.runner.Remove(name)
-				changes.Stopped = append(changes.Stopped, name)
-			}
-			continue
-		}
-		switch next := m.part(name); {
-		case !runs:
-			toStart = append(toStart, next)
-			changes.Started = append(changes.Started, name)
-		case needsRestart(old, next):
-			toStart = append(toStart, next)
-			changes.Restarted = append(changes.Restarted, name)
-		case old.Config != next.Config:
-			m.runner.Reload(next)
-			changes.Updated = append(changes.Updated, name)
-		}
-	}
-	return toStart
-}
-
-func needsRestart(old, next parts.Part) bool {
-	if !slices.Equal(old.Env, next.Env) {
-		return true
-	}
-	return old.Config != next.Config && programs()[next.File].NeedsRestart([]byte(old.Config), []byte(next.Config))
+	err = m.restartParts(ctx, &changes)
+	return changes, err
 }

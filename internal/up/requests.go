@@ -16,13 +16,16 @@ import (
 // A command sends the running service one request as JSON, over a socket in the state folder, and gets one answer. The two may
 // be of different releases, so fields are only ever added.
 type request struct {
-	Do    string            `json:"do"`
-	Flags map[string]string `json:"flags,omitempty"`
+	Do      string            `json:"do"`
+	Flags   map[string]string `json:"flags,omitempty"`   // of a reload
+	Program string            `json:"program,omitempty"` // of an upgrade: the new "moqmesh"
+	Bin     string            `json:"bin,omitempty"`     // of an upgrade: the folder of the other programs
 }
 
 type answer struct {
-	Changes Changes `json:"changes"`
-	Error   string  `json:"error,omitempty"`
+	Changes  Changes `json:"changes"`
+	Error    string  `json:"error,omitempty"`
+	Starting bool    `json:"starting,omitempty"` // the error is errStarting
 }
 
 const (
@@ -53,6 +56,8 @@ func ask(ctx context.Context, o Options, r request) (Changes, error) {
 		return Changes{}, context.Cause(ctx)
 	case err != nil:
 		return Changes{}, fmt.Errorf("the service has ended before it answered, and its log says why: %w", err)
+	case a.Starting:
+		return Changes{}, errStarting
 	case a.Error != "":
 		return a.Changes, errors.New(a.Error)
 	}
@@ -93,6 +98,8 @@ func (m *machine) serveRequest(ctx context.Context, conn *net.UnixConn) {
 		err = errStarting
 	case r.Do == "reload":
 		changes, err = m.reload(ctx, r.Flags)
+	case r.Do == "upgrade":
+		_, err = m.change(ctx, func(ctx context.Context) (Changes, error) { return Changes{}, m.upgrade(ctx, r, conn) })
 	default:
 		err = fmt.Errorf("the running service does not know the request %q: restart it", r.Do)
 	}
@@ -101,7 +108,7 @@ func (m *machine) serveRequest(ctx context.Context, conn *net.UnixConn) {
 
 // reply answers a request and closes its connection. The command may have left, so errors mean nothing.
 func reply(conn net.Conn, changes Changes, err error) {
-	a := answer{Changes: changes}
+	a := answer{Changes: changes, Starting: errors.Is(err, errStarting)}
 	if err != nil {
 		a.Error = err.Error()
 	}

@@ -15,6 +15,7 @@ import (
 	"time"
 
 	"github.com/moqmesh/moqmesh/internal/condition"
+	"github.com/moqmesh/moqmesh/internal/fsutil"
 	"github.com/moqmesh/moqmesh/internal/launch"
 	"github.com/moqmesh/moqmesh/internal/logging"
 	"github.com/moqmesh/moqmesh/internal/notify"
@@ -38,8 +39,8 @@ type machine struct {
 	certified chan struct{} // closed once this front serves the public port with a certificate
 }
 
-// supervisor is what outlasts a reload. One goroutine starts the parts, and then makes all changes to them; record, runner and
-// front belong to it. Other goroutines get changes made with [machine.change].
+// supervisor is what outlasts a reload. One goroutine starts the parts, and then makes all changes to them; the fields from
+// lock on belong to it. Other goroutines get changes made with [machine.change].
 type supervisor struct {
 	options Options
 	log     *slog.Logger
@@ -56,14 +57,21 @@ type supervisor struct {
 	// conditions are sent to the control API, which makes alerts of them. Any goroutine may raise and clear them.
 	conditions condition.Set
 
-	record state.Record
-	runner parts.Runner
-	front  runningFront
+	holds parts.Holds // keeps requests waiting while their part restarts
+
+	lock      state.Lock
+	inherited *handover              // from the earlier program in this process, until the upgrade is finished; nil = none
+	upgrading map[string]earlierPart // by part, while an upgrade replaces them; otherwise nil
+	fallbacks map[string]*os.File    // the earlier programs of parts whose new ones have failed
+	record    state.Record
+	runner    parts.Runner
+	front     runningFront
 }
 
 func newMachine(o Options) *machine {
 	o.Notices = launch.OneByOne(o.Notices)
 	s := &supervisor{options: o, frontSecret: rand.Text(), servable: newLatch(), changes: make(chan func(context.Context))}
+	s.fallbacks = make(map[string]*os.File)
 	s.log, _ = logging.New(o.Notices, logging.Config{Level: "warn"})
 	return &machine{supervisor: s}
 }
@@ -74,15 +82,28 @@ func (s *supervisor) current() *layout { return s.latest.Load() }
 // Run runs the server or member of a folder until ctx ends.
 func Run(ctx context.Context, o Options) error {
 	m := newMachine(o)
-	lock, err := o.Folder.Lock(ctx, func() { m.say("Waiting for the processes of the last run to stop.") })
+	err := m.takeFolder(ctx)
 	if err == nil {
-		defer lock.Release()
+		defer m.lock.Release()
 		if err = m.prepare(ctx); err == nil {
-			err = m.run(ctx, lock)
+			err = m.run(ctx)
+		} else if m.inherited != nil && ctx.Err() == nil {
+			err = m.inherited.handBack(err)
 		}
 	}
 	if ctx.Err() != nil {
 		return nil
+	}
+	return err
+}
+
+// takeFolder locks the folder, or takes it over from the earlier program in this process.
+func (m *machine) takeFolder(ctx context.Context) error {
+	h, err := takeHandover(m.options.Folder)
+	if h != nil {
+		m.inherit(h)
+	} else if err == nil {
+		m.lock, err = m.options.Folder.Lock(ctx, func() { m.say("Waiting for the processes of the last run to stop.") })
 	}
 	return err
 }
@@ -110,10 +131,15 @@ func (m *machine) prepare(ctx context.Context) error {
 	if err := m.enact(p); err != nil {
 		return err
 	}
-	return m.folder.Save(m.record)
+	err = m.folder.Save(m.record)
+	if fsutil.IsFull(err) && len(m.options.Flags) == 0 && m.folder.Has(state.RecordFile) { // the archive may be able to make room
+		m.say("Warning: %v.", err)
+		return nil
+	}
+	return err
 }
 
-func (m *machine) run(ctx context.Context, lock state.Lock) error {
+func (m *machine) run(ctx context.Context) error {
 	ctx, m.fail = context.WithCancelCause(ctx)
 	defer m.fail(nil)
 	defer m.front.close() // viewers use the front while the parts drain
@@ -122,7 +148,8 @@ func (m *machine) run(ctx context.Context, lock state.Lock) error {
 	}
 	m.runner = parts.Runner{
 		Bin: m.options.Bin, Dir: m.folder.Path("run"), Logs: m.folder.Path("logs"), Failed: m.fail,
-		Policy: launch.Service{Notices: m.options.Notices, Again: firstRestart, MaxAgain: lastRestart, Files: []*os.File{lock.Parts}},
+		Health: newPartHealth(&m.conditions), Inherited: m.inherited.parts(),
+		Policy: launch.Service{Notices: m.options.Notices, Again: firstRestart, MaxAgain: lastRestart, Files: []*os.File{m.lock.Parts}},
 		Echo: func(p parts.Part) io.Writer {
 			return &echo{to: m.options.Notices, part: p.File, all: m.options.Verbose, started: &m.started}
 		},
@@ -133,8 +160,9 @@ func (m *machine) run(ctx context.Context, lock state.Lock) error {
 	defer m.fail(nil)
 	background.Go(func() { m.serveRequests(ctx) })
 	background.Go(func() { m.reloadOnHangups(ctx) })
+	background.Go(func() { m.feedWatchdog(ctx) })
 	notify.Tell(notify.Ready) // a certificate may take longer than systemd waits
-	defer notify.Tell(notify.Stopping)
+	defer func() { notify.Tell(notify.StoppingWithin(m.runner.StopTimeout())) }()
 	if m.member != nil {
 		return m.runMember(ctx)
 	}
@@ -159,6 +187,9 @@ func (m *machine) part(name string) parts.Part {
 		if slices.Contains([]string{plan.ArchivePart, plan.HLSPart, plan.IngestPart}, name) {
 			part.Ready = launch.Serves("http://" + addr + "/ready")
 		}
+	}
+	if earlier := m.fallbacks[name]; earlier != nil {
+		part.Program = openPath(earlier)
 	}
 	switch name {
 	case plan.ControlPart:
@@ -202,8 +233,9 @@ func (m *machine) awaitCertificate(ctx context.Context) error {
 }
 
 func (m *machine) ready(s Summary) {
-	m.started.Store(true)
-	m.options.Ready(s)
+	if !m.started.Swap(true) { // or it was printed before an upgrade
+		m.options.Ready(s)
+	}
 }
 
 func (m *machine) writeFiles() error {

@@ -40,17 +40,15 @@ func (m *machine) runServer(ctx context.Context) error {
 	record := m.record
 	var announcing sync.WaitGroup
 	defer announcing.Wait()
-	announcing.Go(func() { m.announce(ctx, api, record, services) })
+	if !m.started.Load() {
+		announcing.Go(func() { m.announce(ctx, api, record, services) })
+	}
 	return m.makeChanges(ctx)
 }
 
 // startServer starts all parts. It returns the stages that it has not waited for.
 func (m *machine) startServer(ctx context.Context, api *controlapi.Client) ([]parts.Stage, error) {
-	if err := m.require(ctx, m.part(plan.ControlPart)); err != nil {
-		return nil, err
-	}
-	// Before the other parts, so that their first scope file has the account.
-	if err := m.retry(ctx, "create the first stream", func() error { return m.provision(ctx, api) }); err != nil {
+	if err := m.startAPI(ctx, api); err != nil {
 		return nil, err
 	}
 	if err := m.startRelay(ctx); err != nil {
@@ -69,12 +67,36 @@ func (m *machine) startServer(ctx context.Context, api *controlapi.Client) ([]pa
 	return []parts.Stage{readers, ingest}, err
 }
 
+// startAPI starts the control API. Only the first start depends on it. Later the other parts run without it if need be: they have
+// the accounts in their scope files, and on a full disk the archive has to make room first.
+func (m *machine) startAPI(ctx context.Context, api *controlapi.Client) error {
+	control := m.part(plan.ControlPart)
+	if m.record.Stream.ID == "" {
+		if err := m.require(ctx, control); err != nil {
+			return err
+		}
+		// Before the other parts, so that their first scope file has the account.
+		return m.retry(ctx, "create the first stream", func() error { return m.provision(ctx, api) })
+	}
+	stage, err := m.runner.Start(control)
+	if err != nil {
+		return err
+	}
+	starting, cancel := context.WithTimeoutCause(ctx, settleTimeout, errors.New("it is still starting"))
+	defer cancel()
+	if err := stage.AwaitFirstStart(starting); err != nil && ctx.Err() == nil {
+		m.say("Starting the other programs without the control API: %v", err)
+	}
+	return context.Cause(ctx)
+}
+
 // announce prints the summary once the services and the certificate are there, unless ctx ends first.
 func (m *machine) announce(ctx context.Context, api *controlapi.Client, record state.Record, services []parts.Stage) {
 	var late error
 	for _, stage := range services {
 		late = errors.Join(late, stage.Await(ctx))
 	}
+	m.noteArchive()
 	if m.awaitCertificate(ctx) != nil {
 		return
 	}

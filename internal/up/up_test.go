@@ -17,6 +17,7 @@ import (
 
 	"github.com/moqmesh/moqmesh/internal/fleet"
 	"github.com/moqmesh/moqmesh/internal/launch"
+	"github.com/moqmesh/moqmesh/internal/up/parts"
 	"github.com/moqmesh/moqmesh/internal/up/plan"
 	"github.com/moqmesh/moqmesh/internal/up/state"
 	"github.com/moqmesh/moqmesh/token"
@@ -160,7 +161,7 @@ func TestRouter(t *testing.T) {
 		if strings.HasSuffix(path, "?ws") {
 			r.Header.Set("Upgrade", "WebSocket")
 		}
-		if p.router(testSecret).ServeHTTP(w, r); w.Body.String() != want {
+		if p.router(testSecret, new(parts.Holds)).ServeHTTP(w, r); w.Body.String() != want {
 			t.Errorf("%s reaches %q, want %q", path, w.Body, want)
 		}
 	}

@@ -2,8 +2,10 @@
 package upcmd
 
 import (
+	"cmp"
 	"context"
 	"errors"
+	"fmt"
 	"os"
 	"os/signal"
 	"path/filepath"
@@ -29,7 +31,8 @@ among the flags, so "moqmesh up" alone continues as before, also on a machine th
 joined a fleet. An empty value, as in --tls-cert=, removes a remembered flag.
 
 --reload applies changed settings to the running service, and restarts only the programs
-concerned. If they are wrong, it goes on unchanged.
+concerned. If they are wrong, it goes on unchanged. --upgrade does the same for newly
+installed programs. Both exit with 4 if no service takes their request.
 `
 
 // pathFlags name files, and are remembered as absolute paths.
@@ -83,14 +86,10 @@ func (c *command) parse(args []string) (string, error) {
 	if c.options.Folder, err = state.Find(c.folder); err != nil {
 		return "", err
 	}
-	if c.options.Bin == "" {
-		self, err := os.Executable()
-		if err != nil {
-			return "", err
-		}
-		c.options.Bin = filepath.Dir(self)
+	if c.options.Program, err = os.Executable(); err != nil {
+		return "", err
 	}
-	c.options.Bin, err = filepath.Abs(c.options.Bin)
+	c.options.Bin, err = filepath.Abs(cmp.Or(c.options.Bin, filepath.Dir(c.options.Program)))
 	return strings.Join(rest, ""), err
 }
 
@@ -100,21 +99,29 @@ func (c *command) run(ctx context.Context) error {
 		c.options.Hangups = cli.TakeHangups()
 	}
 	c.options.Ready, c.options.Secrets = c.print, c.json || cli.IsTerminal(c.std.Out)
+	c.options.OutputFlags = []string{fmt.Sprint("--json=", c.json), fmt.Sprint("--verbose=", c.options.Verbose)}
 	return up.Run(ctx, c.options)
 }
 
-// report returns the exit status. The unit does not restart a member that exits with ExitRefused.
+// report returns the exit status. The unit does not restart a member that exits with ExitRefused, and the package's script restarts
+// a service for which --upgrade exits with ExitNotFound.
 func (c *command) report(err error) int {
-	if status := cli.Report(c.std, c.flags.Name(), err); !errors.Is(err, up.ErrRemoved) {
-		return status
+	status := cli.Report(c.std, c.flags.Name(), err)
+	switch {
+	case errors.Is(err, up.ErrRemoved):
+		return cli.ExitRefused
+	case errors.Is(err, state.ErrNotListening):
+		return cli.ExitNotFound
 	}
-	return cli.ExitRefused
+	return status
 }
 
 func upMain(ctx context.Context, args []string, std cli.Streams) int {
 	c := newCommand(cli.NewFlags("moqmesh up", "[NAME]", upAbout), std)
 	show := c.flags.Bool("show", false, "print the addresses and keys of the running service, and exit")
 	reload := c.flags.Bool("reload", false, "make the running service apply up.toml and the given flags, and exit")
+	upgrade := c.flags.Bool("upgrade", false, "make the running service change to this program and those in --bin, and exit")
+	dryRun := c.flags.Bool("dry-run", false, "check the settings and try the programs, and exit without changing anything")
 	export := c.flags.String("write", "", "write configuration files for running the programs on their own into this `FOLDER`, and exit")
 	name, err := c.parse(args)
 	if name != "" {
@@ -124,6 +131,8 @@ func upMain(ctx context.Context, args []string, std cli.Streams) int {
 	case err != nil:
 	case strings.HasSuffix(name, ".toml"):
 		err = c.flags.UsageErrorf("give a settings file as --config FILE")
+	case *reload && (*upgrade || *dryRun), *upgrade && *dryRun:
+		err = c.flags.UsageErrorf("give only one of --reload, --upgrade and --dry-run")
 	case *show:
 		var s up.Summary
 		if s, err = up.Show(ctx, c.options); err == nil {
@@ -131,6 +140,12 @@ func upMain(ctx context.Context, args []string, std cli.Streams) int {
 		}
 	case *reload:
 		err = c.printChanges(up.Reload(ctx, c.options))
+	case *upgrade && len(c.options.Flags) > 0:
+		err = c.flags.UsageErrorf("--upgrade takes no settings: apply them afterwards with --reload")
+	case *upgrade:
+		err = c.printChanges(up.Upgrade(ctx, c.options))
+	case *dryRun:
+		err = up.DryRun(ctx, c.options)
 	case *export != "":
 		if err = up.Export(ctx, c.options, *export); err == nil {
 			err = c.printExported(*export)

@@ -1,7 +1,10 @@
 package parts
 
 import (
+	"cmp"
 	"context"
+	"errors"
+	"maps"
 	"syscall"
 
 	"github.com/moqmesh/moqmesh/internal/launch"
@@ -24,40 +27,46 @@ func (r *Runner) Reload(p Part) {
 	}
 }
 
-// Replace stops some parts together, and starts them as they are described now. They keep their stages. One that was not running
-// joins the last stage.
-func (r *Runner) Replace(all ...Part) (Stage, error) {
-	var files []string
-	stages := make(map[string]int)
-	for _, p := range all {
-		files = append(files, p.File)
-		stages[p.File] = r.stages
-		if old := r.units[p.File]; old != nil {
-			stages[p.File] = old.stage
-		}
+// Interrupt stops a part that is about to be started again, with [Runner.Resume].
+func (r *Runner) Interrupt(file string) { r.stop(launch.ErrRestart, []string{file}) }
+
+// Resume starts a part in the stage that it had, or else in the last one. It waits until the part answers, for as long as its first
+// process runs. A part that has failed keeps being restarted.
+func (r *Runner) Resume(ctx context.Context, p Part) error {
+	u, err := r.start(p, cmp.Or(r.stageOf[p.File], r.stages))
+	if err != nil {
+		return err
 	}
-	r.stop(launch.ErrRestart, files)
-	var stage Stage
-	for _, p := range all {
-		u, err := r.start(p, stages[p.File])
-		if err != nil {
-			return stage, err
-		}
-		stage.units = append(stage.units, u)
-	}
-	return stage, nil
+	return u.awaitFirstStart(ctx)
 }
 
-// AwaitFirstStart waits until all parts answer, for as long as their first processes run. It returns why the others have
-// not started, by their files.
-func (s Stage) AwaitFirstStart(ctx context.Context) map[string]error {
-	failed := make(map[string]error)
-	for _, u := range s.units {
-		if err := u.awaitFirstStart(ctx); err != nil {
-			failed[u.File] = err
+// Inherited is a part that is running when its supervisor replaces itself.
+type Inherited struct {
+	launch.Child
+	Env    []string
+	Config string
+}
+
+// Bequest returns the parts that have a process, by their files. Call it within [launch.Exec].
+func (r *Runner) Bequest() map[string]Inherited {
+	all := maps.Clone(r.Inherited)
+	if all == nil {
+		all = make(map[string]Inherited)
+	}
+	for file, u := range r.units {
+		if p := u.process.Load(); p != nil && p.Running() {
+			all[file] = Inherited{launch.Child{PID: p.PID(), Output: p.Output}, u.Env, u.Config}
 		}
 	}
-	return failed
+	return all
+}
+
+// AwaitFirstStart waits until all parts answer, for as long as their first processes run.
+func (s Stage) AwaitFirstStart(ctx context.Context) (err error) {
+	for _, u := range s.units {
+		err = errors.Join(err, u.awaitFirstStart(ctx))
+	}
+	return err
 }
 
 func (u *unit) awaitFirstStart(ctx context.Context) error {

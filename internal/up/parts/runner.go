@@ -39,15 +39,28 @@ type Runner struct {
 	Echo func(Part) io.Writer
 	// Failed is called, on another goroutine, when a part will not be restarted.
 	Failed func(error)
+	// Health, unless nil, makes the runner replace parts that hang, and is told how parts fare.
+	Health Health
+	// Inherited has processes that the program before [launch.Exec] has started, by their files. Each takes the place of the first
+	// process of its part.
+	Inherited map[string]Inherited
 
-	stages int              // how many have been started
-	units  map[string]*unit // by Part.File
+	stages  int              // how many have been started
+	stageOf map[string]int   // by Part.File, also of parts that have stopped; later stages stop first
+	units   map[string]*unit // by Part.File
+}
+
+// Health learns, on other goroutines, how parts fare.
+type Health interface {
+	// Ended is called when a part has ended by itself, has hung, or cannot be started.
+	Ended(file string, why error)
+	// Steady is called when a part has worked for a while.
+	Steady(file string)
 }
 
 // unit is a part that is kept running.
 type unit struct {
 	Part
-	stage   int // later stages stop first
 	service launch.Service
 	process atomic.Pointer[launch.Process] // the latest; nil = none has started
 	cancel  context.CancelCauseFunc
@@ -79,13 +92,27 @@ func (r *Runner) start(p Part, stage int) (*unit, error) {
 		return nil, err
 	}
 	ctx, cancel := context.WithCancelCause(context.Background())
-	u := &unit{Part: p, stage: stage, service: s, cancel: cancel, done: make(chan struct{})}
+	u := &unit{Part: p, service: s, cancel: cancel, done: make(chan struct{})}
 	u.service.Started = u.process.Store
-	u.firstRun, u.service.Ended = context.WithCancelCause(ctx)
-	if r.units == nil {
-		r.units = make(map[string]*unit)
+	var endFirstRun context.CancelCauseFunc
+	u.firstRun, endFirstRun = context.WithCancelCause(ctx)
+	u.service.Ended = func(why error) {
+		endFirstRun(s.Log.Explain(why))
+		if r.Health != nil {
+			r.Health.Ended(p.File, why)
+		}
 	}
-	r.units[p.File] = u
+	if r.Health != nil {
+		u.service.Alive, u.service.Steady = p.Alive, func() { r.Health.Steady(p.File) }
+	}
+	if old, ok := r.Inherited[p.File]; ok {
+		delete(r.Inherited, p.File)
+		u.service.Adopt, u.Env, u.Config = &old.Child, old.Env, old.Config
+	}
+	if r.units == nil {
+		r.units, r.stageOf = make(map[string]*unit), make(map[string]int)
+	}
+	r.units[p.File], r.stageOf[p.File] = u, stage
 	go func(s launch.Service) {
 		defer close(u.done)
 		if err := s.Run(ctx); err != nil {
@@ -99,6 +126,7 @@ func (r *Runner) start(p Part, stage int) (*unit, error) {
 func (r *Runner) service(p Part) (s launch.Service, err error) {
 	s = r.Policy
 	s.Name, s.Program, s.Kill, s.Drain = p.Name, p.Program, p.Kill, p.Drain
+	s.Restart = service.RestartSignal
 	s.Env = append([]string{service.Supervised + "=1", "NOTIFY_SOCKET="}, p.Env...) // only this process reports to systemd
 	if !filepath.IsAbs(p.Program) {
 		s.Program = filepath.Join(r.Bin, p.Program)
@@ -128,13 +156,21 @@ func (s Stage) Await(ctx context.Context) error {
 func (r *Runner) Stop() {
 	for ; r.stages > 0; r.stages-- {
 		var files []string
-		for file, u := range r.units {
-			if u.stage == r.stages {
+		for file, stage := range r.stageOf {
+			if stage == r.stages {
 				files = append(files, file)
 			}
 		}
 		r.Remove(files...)
 	}
+}
+
+// StopTimeout returns how long Stop can take.
+func (r *Runner) StopTimeout() (sum time.Duration) {
+	for _, u := range r.units {
+		sum += u.service.StopTimeout()
+	}
+	return sum
 }
 
 // Remove stops some parts for good, all at once. It ignores those that do not run.

@@ -24,7 +24,8 @@ type Lock struct {
 	// Parts is a locked file for child processes to inherit. The lock lasts until the last of them has exited
 	// (flock(2)), so the next owner does not start while they still hold ports and files.
 	Parts *os.File
-	owner *os.File
+	// Owner is the locked file that says that the service is running.
+	Owner *os.File
 }
 
 // Lock creates the folder and locks it. It calls waiting if parts of an earlier owner are still running.
@@ -38,7 +39,7 @@ func (f Folder) Lock(ctx context.Context, waiting func()) (l Lock, err error) {
 	if err := f.MakeSubfolders(); err != nil {
 		return l, err
 	}
-	if l.owner, err = f.lock(ctx, ownerLock, ownerTimeout, func() {}); errors.Is(err, fsutil.ErrLocked) {
+	if l.Owner, err = f.lock(ctx, ownerLock, ownerTimeout, func() {}); errors.Is(err, fsutil.ErrLocked) {
 		return l, running
 	} else if err != nil {
 		return l, err
@@ -68,7 +69,7 @@ func (f Folder) lock(ctx context.Context, name string, timeout time.Duration, wa
 }
 
 // Release unlocks the folder.
-func (l Lock) Release() { _, _ = l.Parts.Close(), l.owner.Close() } // nothing was written
+func (l Lock) Release() { _, _ = l.Parts.Close(), l.Owner.Close() } // nothing was written
 
 // Running reports whether a process has locked the folder.
 func (f Folder) Running() bool {

@@ -113,7 +113,8 @@ func (f Folder) Write(name, content string) error {
 	if old, err := os.ReadFile(f.Path(name)); err == nil && string(old) == content+"\n" {
 		return nil
 	}
-	return fsutil.WriteFile(f.Path(name), []byte(content+"\n"), fsutil.Options{Mode: 0o600, TempSuffix: ".new"})
+	generated := filepath.Base(filepath.Dir(f.Path(name))) == "run" // the service has to start on a full disk too
+	return fsutil.WriteFile(f.Path(name), []byte(content+"\n"), fsutil.Options{Mode: 0o600, TempSuffix: ".new", Disposable: generated})
 }
 
 // Ensure returns the content of a file, which it first creates if there is none.
