@@ -163,10 +163,10 @@ func (w *twinSites) expectWhole(show apitypes.Timeline, sites ...testfleet.Site)
 	w.Must(w.t, "POST", "/v1/timelines/"+show.ID+"/clip", w.Account, "{}", &clip)
 	var first []byte
 	for _, s := range sites {
-		for _, address := range []string{w.at(s.Archive, clip.URL), w.at(s.HLS, clip.HLS)} {
+		for form, address := range map[string]string{"clip": w.at(s.Archive, clip.URL), "HLS": w.at(s.HLS, clip.HLS)} {
 			found, err := testmedia.Probe(w.t, address)
 			video, audio := float64(found.Packets["video"])/filmRate, float64(found.Packets["audio"])*1024/48000
-			w.t.Logf("%s: %.1f s of video and %.1f s of audio, of %.1f s", strings.Split(address, "?")[0], video, audio, show.Duration)
+			w.t.Logf("%s at %s: %.1f s of video and %.1f s of audio, of %.1f s", form, s.Origin.ID(), video, audio, show.Duration)
 			const segment = 2 // seconds, by which a playlist can differ at each change of runs
 			if slack := float64(segment * (show.Runs - 1)); err != nil || math.Abs(video-show.Duration) > slack || math.Abs(audio-video) > slack {
 				w.t.Errorf("that is not the whole show: %v", err)

@@ -1,6 +1,7 @@
 package recorder
 
 import (
+	"cmp"
 	"context"
 	"maps"
 	"slices"
@@ -10,6 +11,7 @@ import (
 	"github.com/moqmesh/moqmesh/archive/internal/store"
 	"github.com/moqmesh/moqmesh/internal/media/timeline"
 	"github.com/moqmesh/moqmesh/internal/replay"
+	"github.com/moqmesh/moqmesh/internal/timing"
 	"github.com/moqmesh/moqmesh/moq"
 )
 
@@ -63,15 +65,8 @@ func (r *Recorder) startTwins(ctx context.Context) (stop func()) {
 	var work sync.WaitGroup
 	work.Go(func() { r.watchClaims(ctx, watcher) })
 	work.Go(func() {
-		tick := time.NewTicker(time.Second)
-		defer tick.Stop()
-		for {
-			select {
-			case now := <-tick.C:
-				r.endOrphans(ctx, r.reviewOrphans(now))
-			case <-ctx.Done():
-				return
-			}
+		for range timing.Ticks(ctx, time.Second) {
+			r.endOrphans(ctx, r.reviewOrphans(time.Now()))
 		}
 	})
 	return func() {
@@ -105,7 +100,8 @@ func (r *Recorder) reviewOrphans(now time.Time) (due []*store.Run) {
 		} else if unfinished(run) && now.Sub(since) >= Patience {
 			due = append(due, run)
 		}
-		if claimed && about.rival.standing < quiet && run.CutOff() && int64(about.rival.standing) <= run.Extent().Last+Patience.Milliseconds() {
+		// A claim that is much younger than the run's last frame is for a new run, which has yet to be read.
+		if claimed && run.CutOff() && int64(about.rival.standing) <= run.Extent().Last+Patience.Milliseconds() {
 			run.Revive()
 		}
 	}
@@ -141,8 +137,8 @@ func (r *Recorder) TwinChanged(ctx context.Context, theirs *store.Run) {
 			r.cfg.Changed(run)
 		}
 	}
-	if theirs.Twin() < r.claims.tag {
-		r.branch(slices.DeleteFunc(own, (*store.Run).Deleted), theirs)
+	if slices.ContainsFunc(own, func(run *store.Run) bool { return run.TimelineID() == theirs.TimelineID() }) {
+		r.branch(theirs.Broadcast, theirs.TimelineID())
 	}
 }
 
@@ -152,20 +148,34 @@ func (r *Recorder) isLast(duplicate, original *store.Run) bool {
 	return !ok || last.Run == duplicate.ID || last.Run == original.ID
 }
 
-// branch moves this archive's runs to a timeline of their own from where both archives have continued the same one.
-func (r *Recorder) branch(own []*store.Run, theirs *store.Run) {
-	spans := theirs.Spans()
-	for _, run := range own {
-		ours := run.Spans()
-		i := slices.IndexFunc(ours, func(s timeline.Span) bool { return slices.ContainsFunc(spans, s.SamePlace) })
-		if i < 0 {
-			continue
-		}
-		id := replay.NewRun(time.Now())
-		r.cfg.Log.Warn("both twins have continued a timeline while they were apart; ours becomes a new one", "broadcast", run.Broadcast, "run", run.ID)
-		for _, other := range own {
-			_ = other.Branch(ours[i].Timeline, ours[i].Number, id) // the store logs its errors
-			r.cfg.Changed(other)
+// branch looks for the first place in a timeline that two archives have both filled. The one whose run began earlier, which
+// usually is the one that was lost, moves its spans from there on to a new timeline.
+func (r *Recorder) branch(broadcast, id string) {
+	s, spans := r.cfg.Store, r.cfg.Store.Timeline(broadcast, id)
+	i := 1
+	for i < len(spans) && !spans[i].SamePlace(spans[i-1]) {
+		i++
+	}
+	if i >= len(spans) {
+		return
+	}
+	ours, theirs := s.Run(broadcast, spans[i].Run), s.Run(broadcast, spans[i-1].Run)
+	if ours == nil || theirs == nil {
+		return
+	}
+	if ours.Twin() != "" {
+		ours, theirs = theirs, ours
+	}
+	if ours.Twin() != "" || cmp.Or(ours.Started().Compare(theirs.Started()), cmp.Compare(theirs.Twin(), s.Tag())) > 0 {
+		return
+	}
+	r.cfg.Log.Warn("both twins have continued a timeline while they were apart; ours becomes a new one", "broadcast", broadcast, "run", ours.ID)
+	next := replay.NewRun(time.Now())
+	for _, run := range s.Runs(broadcast) {
+		moves := func(span timeline.Span) bool { return span.Timeline == id && span.Number >= spans[i].Number }
+		if run.Twin() == "" && slices.ContainsFunc(run.Spans(), moves) {
+			_ = run.Branch(id, spans[i].Number, next) // the store logs its errors
+			r.cfg.Changed(run)
 		}
 	}
 }

@@ -158,7 +158,9 @@ func TestTwinsContinueOneTimelineApart(t *testing.T) {
 		a.finish()
 		w.cutOff(w.one)
 		time.Sleep(idleTimeout)
-		b, c := w.air("cam", "b", w.one), w.air("cam", "c", w.two)
+		b := w.air("cam", "b", w.one)
+		time.Sleep(time.Second)
+		c := w.air("cam", "c", w.two)
 		time.Sleep(20*time.Second + moment)
 		b.finish()
 		c.finish()
@@ -169,7 +171,7 @@ func TestTwinsContinueOneTimelineApart(t *testing.T) {
 			for _, run := range m.store.Runs("cam") {
 				timelines[run.TimelineID()] = append(timelines[run.TimelineID()], run.Provenance().Source)
 			}
-			if first := timelines[m.store.Runs("cam")[0].TimelineID()]; len(timelines) != 2 || !slices.Equal(first, []string{"a", "b"}) {
+			if first := timelines[m.store.Runs("cam")[0].TimelineID()]; len(timelines) != 2 || !slices.Equal(first, []string{"a", "c"}) {
 				w.t.Errorf("archive %s has the timelines %v", m.tag, timelines)
 			}
 		}
@@ -237,6 +239,28 @@ func TestRecordingsOfALostTwinExpire(t *testing.T) {
 		time.Sleep(time.Hour)
 		w.two.expectRuns()
 		w.expectErased()
+	}, func(c *conf.Config) { c.Retention.Age = 10 * time.Minute })
+}
+
+// What a twin has recorded while it was cut off does not expire with the older part of its run.
+func TestTwinReturnsAfterItsRunHasExpired(t *testing.T) {
+	testtool.Slow(t)
+	twinTest(t, func(w *twins) {
+		a := w.air("cam", "a", w.one, w.two)
+		time.Sleep(25*time.Second + moment)
+		w.cutOff(w.one)
+		a.at[w.two].Withdraw()
+		time.Sleep(62 * time.Minute)
+		w.two.expectRuns()
+		w.mend()
+		time.Sleep(time.Minute)
+		a.finish()
+		time.Sleep(time.Minute)
+		for _, m := range []*machine{w.one, w.two} {
+			if left := m.only(); left.To-left.From < 8*60 {
+				w.t.Errorf("archive %s has %+v", m.tag, left)
+			}
+		}
 	}, func(c *conf.Config) { c.Retention.Age = 10 * time.Minute })
 }
 

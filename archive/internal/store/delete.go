@@ -19,7 +19,7 @@ var ErrDeleted = errors.New("the recording was deleted")
 // ErrDeleted. It is no error if the run is gone already.
 func (s *Store) Delete(ctx context.Context, run *Run, by string) error {
 	if run.twin != nil {
-		return run.twin.delete(ctx, run, retention.Order, by)
+		return run.twin.delete(ctx, run, by)
 	}
 	for _, lock := range []semaphore{s.layout, run.file.saving} {
 		if err := lock.wait(ctx); err != nil {

@@ -26,10 +26,11 @@ type (
 
 // retainer is what retention keeps between passes. It belongs to the goroutine that calls Retain.
 type retainer struct {
-	history  retention.History
-	observed time.Time // monotonic; zero before the first pass
-	warned   map[cause]time.Time
-	filling  time.Time // of the last warning about the disk
+	history   retention.History
+	observed  time.Time // monotonic; zero before the first pass
+	warned    map[cause]time.Time
+	filling   time.Time               // of the last warning about the disk
+	abandoned map[*Run]retention.Rule // see plan.abandoned
 }
 
 // Retain applies a policy once, and removes the files of what is deleted. One goroutine calls it at a time. Errors are logged and
@@ -37,6 +38,7 @@ type retainer struct {
 func (s *Store) Retain(ctx context.Context, p Policy) (relisted []*Run) {
 	relisted = s.Apply(ctx, p)
 	s.eraseDeleted(ctx)
+	s.eraseAbandoned(ctx)
 	s.purge(ctx)
 	s.saveID()
 	return relisted
@@ -66,7 +68,7 @@ func (s *Store) Apply(ctx context.Context, p Policy) (relisted []*Run) {
 			restored, relisted = restored+back, append(relisted, stock.track.run)
 		}
 	}
-	s.expireLost(ctx, plan)
+	s.retainer.abandoned = plan.abandoned()
 	for _, e := range deleted.effects() {
 		s.logDeletion(e)
 	}

@@ -25,7 +25,7 @@ type requests struct {
 }
 
 // delete is [Store.Delete] for a run of the twin.
-func (w *twin) delete(ctx context.Context, r *Run, rule retention.Rule, by string) error {
+func (w *twin) delete(ctx context.Context, r *Run, by string) error {
 	s := w.store
 	if err := s.layout.wait(ctx); err != nil {
 		return err
@@ -40,7 +40,7 @@ func (w *twin) delete(ctx context.Context, r *Run, rule retention.Rule, by strin
 		err = s.writeManifest(w.file(r.key, deletionSuffix), map[string]string{"key": r.key})
 	}
 	_ = s.writeFailed(err)
-	s.logDeletion(Effect{share.Account(r.Broadcast), rule, r.Size()}, "broadcast", r.Broadcast, "run", r.ID, "who", by, "twin", w.tag)
+	s.logDeletion(Effect{share.Account(r.Broadcast), retention.Order, r.Size()}, "broadcast", r.Broadcast, "run", r.ID, "who", by, "twin", w.tag)
 	w.mu.Lock()
 	w.deleted[r.key] = false
 	w.mu.Unlock()
@@ -144,8 +144,8 @@ func (s *Store) publishRequests() {
 	}
 }
 
-// expireLost deletes the runs of lost twins of which retention would leave nothing.
-func (s *Store) expireLost(ctx context.Context, p plan) {
+// abandoned returns the runs of lost twins of which the plan leaves nothing, each with a rule that removes it.
+func (p plan) abandoned() map[*Run]retention.Rule {
 	rules, kept := make(map[*Run]retention.Rule), make(map[*Run]bool)
 	for i, stock := range p.stocks {
 		r, cut := stock.track.run, p.verdicts[i].Delete
@@ -159,9 +159,20 @@ func (s *Store) expireLost(ctx context.Context, p plan) {
 			rules[r] = rule
 		}
 	}
-	for r, rule := range rules {
-		if !kept[r] && r.Ended() && r.twin.lost() {
-			_ = r.twin.delete(ctx, r, rule, "retention") // it fails only if ctx has ended
+	maps.DeleteFunc(rules, func(r *Run, _ retention.Rule) bool { return kept[r] || !r.Ended() || !r.twin.lost() })
+	return rules
+}
+
+// eraseAbandoned removes those of the last decision from the bucket. Their twin is not asked to delete them: if it was only cut
+// off, it may have added newer media, and its own retention removes the rest.
+func (s *Store) eraseAbandoned(ctx context.Context) {
+	rules := s.retainer.abandoned
+	removeEach(ctx, s, slices.Collect(maps.Keys(rules)), func(r *Run, ctx context.Context) error {
+		if err := r.twin.files.eraseRemote(ctx, r.key); err != nil {
+			return err
 		}
-	}
+		s.logDeletion(Effect{share.Account(r.Broadcast), rules[r], r.Size()}, "broadcast", r.Broadcast, "run", r.ID, "twin", r.twin.tag)
+		r.twin.drop(r.key)
+		return nil
+	})
 }
