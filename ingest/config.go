@@ -15,7 +15,7 @@ import (
 	"github.com/moqmesh/moqmesh/internal/logging"
 	"github.com/moqmesh/moqmesh/internal/media/hlsindex"
 	"github.com/moqmesh/moqmesh/internal/service/expiry"
-	"github.com/moqmesh/moqmesh/internal/service/member/memberconf"
+	"github.com/moqmesh/moqmesh/internal/service/memberconf"
 	"github.com/moqmesh/moqmesh/internal/service/servertls"
 	"github.com/moqmesh/moqmesh/media"
 	"github.com/moqmesh/moqmesh/moq/client"

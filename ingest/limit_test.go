@@ -22,7 +22,7 @@ import (
 	"github.com/pion/webrtc/v4"
 
 	"github.com/moqmesh/moqmesh/internal/controlapi/apitypes"
-	"github.com/moqmesh/moqmesh/internal/service/member/memberconf"
+	"github.com/moqmesh/moqmesh/internal/service/memberconf"
 	"github.com/moqmesh/moqmesh/internal/test/testlog"
 	"github.com/moqmesh/moqmesh/internal/test/testproc"
 	"github.com/moqmesh/moqmesh/internal/test/testsend"

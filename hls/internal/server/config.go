@@ -17,7 +17,7 @@ import (
 	"github.com/moqmesh/moqmesh/internal/media/hlsindex"
 	"github.com/moqmesh/moqmesh/internal/service/httpgate"
 	"github.com/moqmesh/moqmesh/internal/service/httpserve"
-	"github.com/moqmesh/moqmesh/internal/service/member/memberconf"
+	"github.com/moqmesh/moqmesh/internal/service/memberconf"
 	"github.com/moqmesh/moqmesh/internal/service/relaylink"
 	"github.com/moqmesh/moqmesh/internal/service/servertls"
 )

@@ -18,7 +18,7 @@ import (
 	"github.com/moqmesh/moqmesh/internal/controlapi"
 	"github.com/moqmesh/moqmesh/internal/controlapi/apitypes"
 	"github.com/moqmesh/moqmesh/internal/scopefile"
-	"github.com/moqmesh/moqmesh/internal/service/member/memberconf"
+	"github.com/moqmesh/moqmesh/internal/service/memberconf"
 	"github.com/moqmesh/moqmesh/internal/tasklog"
 	"github.com/moqmesh/moqmesh/internal/text"
 	"github.com/moqmesh/moqmesh/internal/timing"

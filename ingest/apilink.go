@@ -9,7 +9,7 @@ import (
 
 	"github.com/moqmesh/moqmesh/internal/controlapi/apitypes"
 	"github.com/moqmesh/moqmesh/internal/service/apilink"
-	"github.com/moqmesh/moqmesh/internal/service/member/memberconf"
+	"github.com/moqmesh/moqmesh/internal/service/memberconf"
 )
 
 func (c Config) memberAPI() memberconf.API { return memberconf.API{URL: c.API, KeyFile: c.APIKeyFile} }
