@@ -65,7 +65,7 @@ type API struct {
 }
 
 // Key returns the key for the API.
-func (a API) Key() (string, error) { return readKey(a.KeyFile) }
+func (a API) Key() (string, error) { return memberconf.API(a).Key() }
 
 // TLS is the certificates of the listener.
 type TLS struct {

@@ -130,9 +130,7 @@ func newServer(ctx context.Context, cfg conf.Config, l link, origin *moq.Origin,
 		Informed: func() bool { return s.link.Ready() == nil && s.rules.Load() != nil }, Begun: s.begun, Changed: s.changed,
 		Read: s.replays.Read, Log: log,
 	})
-	if err := s.loadRules(cfg.API); err != nil {
-		return nil, err
-	}
+	s.loadRules(cfg.API)
 	cfg, absurd := cfg.Plausible(s.diskSize())
 	for _, p := range absurd {
 		log.Warn("limit is not applied", "key", p.Key, "warning", p.Text)

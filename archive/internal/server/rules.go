@@ -3,7 +3,6 @@ package server
 import (
 	"cmp"
 	"encoding/json"
-	"fmt"
 	"time"
 
 	"github.com/moqmesh/moqmesh/archive/internal/conf"
@@ -135,13 +134,10 @@ func (s *Server) useRules(r *rules) {
 }
 
 // loadRules begins with the rules of the last process, so that a restart records while the API is down.
-func (s *Server) loadRules(api conf.API) error {
+func (s *Server) loadRules(api conf.API) {
 	if api.URL == "" {
 		s.rules.Store(new(rules))
-		return nil
-	}
-	if _, err := api.Key(); err != nil {
-		return fmt.Errorf("api.key_file: %w", err)
+		return
 	}
 	var doc rules
 	if saved, err := s.store.Rules(); err == nil && json.Unmarshal(saved, &doc) == nil { // else the API has to answer first
@@ -149,5 +145,4 @@ func (s *Server) loadRules(api conf.API) error {
 		known.Received = doc.Received
 		s.rules.Store(known)
 	}
-	return nil
 }

@@ -83,9 +83,6 @@ func (t *table) expire(before time.Time) {
 func (a *Audience) Follow(now time.Time, rules apitypes.PublicRules) {
 	a.mu.Lock()
 	defer a.mu.Unlock()
-	if rules.Rev == a.rules.Rev {
-		rules.Streams, rules.NoHLS = a.rules.Streams, a.rules.NoHLS
-	}
 	a.rules, a.confirmed = rules, now
 }
 

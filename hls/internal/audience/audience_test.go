@@ -40,12 +40,13 @@ func TestRules(t *testing.T) {
 			t.Errorf("Admit(%+v) with %v = %v, want %v", v, a.rules.Full, err, want)
 		}
 	}
-	a.Follow(second(0), apitypes.PublicRules{Rev: 1, Streams: map[string]string{"tn_a/cam": "st"}})
+	public := map[string]string{"tn_a/cam": "st"}
+	a.Follow(second(0), apitypes.PublicRules{Rev: 1, Streams: public})
 	expect(present, nil)
-	a.Follow(second(0), apitypes.PublicRules{Rev: 1, Full: map[string]bool{"tn_a": false}})
+	a.Follow(second(0), apitypes.PublicRules{Rev: 1, Streams: public, Full: map[string]bool{"tn_a": false}})
 	expect(present, nil)
 	expect(newcomer, ErrFull)
-	a.Follow(second(0), apitypes.PublicRules{Rev: 1, Full: map[string]bool{"tn_a": true}})
+	a.Follow(second(0), apitypes.PublicRules{Rev: 1, Streams: public, Full: map[string]bool{"tn_a": true}})
 	expect(present, ErrFull)
 	expect(seated, nil)
 	if a.Public(second(599), "tn_a/cam") != "st" || a.Public(second(600), "tn_a/cam") != "" || a.Public(second(0), "tn_a/cam/hd") != "" {
@@ -81,7 +82,6 @@ func TestStreamsWithoutHLS(t *testing.T) {
 	a.Follow(issued, apitypes.PublicRules{Rev: 1})
 	expect("with rules that may be older than the stream", false, true)
 	a.Follow(issued.Add(time.Minute), apitypes.PublicRules{Rev: 2, NoHLS: map[string]bool{stream: true}})
-	a.Follow(issued.Add(2*time.Minute), apitypes.PublicRules{Rev: 2})
 	expect("with rules that name it", true, true)
 	a.Follow(issued.Add(3*time.Minute), apitypes.PublicRules{Rev: 3})
 	expect("once its owner has allowed HLS", false, false)

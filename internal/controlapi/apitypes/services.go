@@ -23,7 +23,7 @@ const (
 	MaxEncoding       = 1000
 )
 
-// ServiceReport is what a service tells the control API every two seconds.
+// ServiceReport is what a service says about itself in each [ServicePoll].
 type ServiceReport struct {
 	Kind    string   `json:"kind" pattern:"^[a-z]{1,20}$" doc:"ingest, archive, hls or transcode"`
 	Region  string   `json:"region,omitempty" maxLength:"63"`
@@ -52,7 +52,7 @@ type ServiceReport struct {
 	_ struct{} `additionalProperties:"true"` // a newer service may say more
 }
 
-// ServiceOrders is the answer to a [ServiceReport].
+// ServiceOrders is the answer to a service of 0.4.0 or older, which sends a bare [ServiceReport]. Later ones get a [ServiceState].
 type ServiceOrders struct {
 	Warning string       `json:"warning,omitempty" doc:"for the service's log"`
 	Public  *PublicRules `json:"public,omitempty" doc:"for an HLS server; absent = this instance does not know"`
@@ -77,9 +77,9 @@ type TranscodeRules struct {
 // PublicRules say what an HLS server serves without a token, and what it does not serve with one.
 type PublicRules struct {
 	Rev     uint64            `json:"rev" doc:"revision of the streams"`
-	Streams map[string]string `json:"streams,omitempty" doc:"their ids by path; left out if the report has this revision"`
+	Streams map[string]string `json:"streams,omitempty" doc:"their ids by path; only the deprecated report leaves them out, if it has this revision"`
 	NoHLS   map[string]bool   `json:"no_hls,omitempty" doc:"ids of the streams whose viewers get no HLS; left out like streams"`
-	Full    map[string]bool   `json:"full,omitempty" doc:"accounts that get no new viewers, by scope; true = their present ones are cut off too"`
+	Full    map[string]bool   `json:"full,omitempty" doc:"as in AccountLimits, which is where the answer to a poll has it"`
 }
 
 // ParseServiceURL reads a public address of a service. It has a host, and no user, query or fragment.

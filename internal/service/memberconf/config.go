@@ -1,4 +1,4 @@
-// Package memberconf has the settings that make a service a member of a fleet.
+// Package memberconf has the tables "member" and "api", with which a service takes part in a fleet.
 package memberconf
 
 import (
