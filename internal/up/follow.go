@@ -71,8 +71,8 @@ func (m *machine) joinElsewhere(ctx context.Context) error {
 	case err == nil:
 		m.member.API, m.member.PublicAPI = m.options.API, ""
 		return m.join(ctx)
-	case statusOf(err) == 0 || statusOf(err) >= http.StatusInternalServerError:
-		m.say("%s cannot be reached, so this relay stays in the fleet at %s: %v", m.options.API, known.API, err)
+	case statusOf(err) != http.StatusUnauthorized: // a container repeats its first command, whose name may have been given up
+		m.say("No control API answers at %s, so this relay stays in the fleet at %s: %v", m.options.API, known.API, err)
 		return nil
 	}
 	restoreKeys, err := m.setKeysAside()
