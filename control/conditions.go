@@ -165,6 +165,7 @@ func (w *conditionWatcher) saveReached(ctx context.Context) error {
 
 // noteFront takes the report of "moqmesh up" on a server.
 func (s *serviceAPI) noteFront(now time.Time, r apitypes.ServiceReport) error {
+	s.front.hear(r.Region)
 	part := fleet.Part{Node: apitypes.FrontService, Role: fleet.FrontPart, Region: r.Region, Report: r.Report}
 	if !s.tracker.NoteHost(now, "server "+r.Region, services.HostReport{Part: part, Shortages: r.Shortages}) {
 		return errTooManyHosts
@@ -199,7 +200,7 @@ func (s *Server) checkSelf(ctx context.Context) error {
 		} else {
 			own.Clear(condition.SettingsRefused, "operator_key_file")
 		}
-		part := fleet.Part{Node: string(fleet.APIPart), Role: fleet.APIPart, Report: check.Report(now).Join(own.Report(now))}
+		part := fleet.Part{Node: string(fleet.APIPart), Role: fleet.APIPart, Report: check.Report(now).Join(own.Report(now)).Join(s.services.front.round())}
 		s.tracker.NoteHost(now, sender, services.HostReport{Part: part}) // the other hosts are told if there is no room
 	}
 	return context.Cause(ctx)

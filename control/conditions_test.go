@@ -198,6 +198,20 @@ func TestConditionOfSilentServiceStandsUntilItIsForgotten(t *testing.T) {
 	})
 }
 
+func TestSilentFrontRaisesAnAlert(t *testing.T) {
+	simulateReports(t, func(t *testing.T, r *reporting) {
+		front := r.services["front"]
+		delete(r.services, "front")
+		r.wait(6)
+		r.expect("", "")
+		r.wait(6)
+		r.expect("server.silent api", "server.silent#0")
+		r.services["front"] = front
+		r.wait(64)
+		r.expect("", "server.silent#0 server.silent.ended#1")
+	})
+}
+
 func TestFlappingConditionAlertsTwiceAMinute(t *testing.T) {
 	simulateReports(t, func(t *testing.T, r *reporting) {
 		for range 45 {

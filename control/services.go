@@ -35,6 +35,7 @@ type serviceAPI struct {
 	raise    func([]fleet.Alert)
 	warn     warnFunc
 
+	front      frontSilence
 	unrecorded atomic.Pointer[[]string] // paths of live streams; nil = not read yet
 
 	syncing sync.Mutex           // held during an exchange with the store; guards what follows

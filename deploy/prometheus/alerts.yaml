@@ -156,6 +156,11 @@ groups:
         annotations:
           summary: "{{ or $labels.node $labels.region \"fleet\" }}: a certificate has expired, so clients refuse to connect"
           description: "Replace the certificate's files, or remove what keeps the ACME authority from renewing it. No restart is needed."
+      - alert: ConditionServerSilent
+        expr: max without (instance) (moqmesh_control_conditions{code="server.silent"}) > 0
+        annotations:
+          summary: "{{ or $labels.node $labels.region \"fleet\" }}: moqmesh up itself has stopped answering, and with it the server's web port"
+          description: "Restart it, unless systemd's watchdog does so within a minute. Check whether the machine is short of memory."
       - alert: ConditionDiskFull
         expr: max without (instance) (moqmesh_control_conditions{code="disk.full"}) > 0
         annotations:

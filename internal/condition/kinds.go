@@ -39,6 +39,7 @@ const (
 	StorageUnreachable    Code = "storage.unreachable"     // which storage, such as "bucket" or "PostgreSQL"
 	PartHung              Code = "part.hung"               // the part, such as "ingest"
 	PartExiting           Code = "part.exiting"            // the part, such as "ingest"
+	ServerSilent          Code = "server.silent"           // the server's region
 	ChannelUnusable       Code = "channel.unusable"        // the name of the channel
 	ServersOutOfStep      Code = "servers.out_of_step"     // none
 	SettingsRefused       Code = "settings.refused"        // none
@@ -100,6 +101,11 @@ var Kinds = []Kind{
 		Code: CertificateExpired, Severity: Critical, Outage: true,
 		Summary: "a certificate has expired, so clients refuse to connect",
 		Advice:  "Replace the certificate's files, or remove what keeps the ACME authority from renewing it. No restart is needed.",
+	},
+	{
+		Code: ServerSilent, Severity: Critical, Outage: true,
+		Summary: "moqmesh up itself has stopped answering, and with it the server's web port",
+		Advice:  "Restart it, unless systemd's watchdog does so within a minute. Check whether the machine is short of memory.",
 	},
 	{
 		Code: DiskFull, Severity: Critical,
