@@ -37,6 +37,7 @@ func commands() []cli.Command {
 	return []cli.Command{
 		upcmd.Up,
 		upcmd.Join,
+		upcmd.Server,
 		upcmd.Backup,
 		upcmd.Restore,
 		upcmd.Move,

@@ -48,7 +48,7 @@ func (m *machine) followCertificate(ctx context.Context) error {
 	var shared, failed []certs.Entry
 	announced := false
 	for range timing.Ticks(ctx, sharePeriod) {
-		named := m.certificateFor(m.host()) != nil // first, so that the listing has it
+		named := m.certificateFor(m.host()) != nil && m.certificateFor(m.own().host()) != nil // first, so that the listing has it
 		current := m.certs.Store.Listing().Certificates
 		if !slices.Equal(current, shared) {
 			if err := m.shareCertificate(); err != nil {
@@ -91,6 +91,9 @@ func (m *machine) shareCertificate() error {
 }
 
 func (m *machine) firstCertificate() (string, error) {
+	if m.Cert != "" && m.OwnName != "" && m.certificateFor(m.OwnName) == nil {
+		return "", fmt.Errorf("tls.cert: the certificate is valid for %v, not %s", m.certs.Store.Names(), m.OwnName)
+	}
 	if cert := m.certificateFor(m.Name); cert != nil {
 		return encodePair(cert)
 	}

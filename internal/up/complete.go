@@ -2,7 +2,6 @@ package up
 
 import (
 	"context"
-	"errors"
 	"fmt"
 	"net/http"
 	"os/exec"
@@ -41,14 +40,21 @@ func (m *machine) complete(ctx context.Context, p, running *layout) error {
 		return err
 	}
 	p.chooseInterimName()
+	p.awaitOwnCertificate()
 	if _, err := m.folder.Ensure(state.AdminKey, parts.NewKey("")); err != nil || p.member != nil {
 		return err
 	}
 	if running != nil { // keys are replaced only by a restart
 		p.meterKey = running.meterKey
-		return nil
+		return p.openDatabase(ctx, running)
 	}
-	return errors.Join(plan.WriteServerKeys(m.folder), p.readMeterKey())
+	if err := p.prepareKeys(); err != nil {
+		return err
+	}
+	if err := p.openDatabase(ctx, nil); err != nil {
+		return err
+	}
+	return p.prepareKeys() // another server may have replaced one
 }
 
 // findPrograms refuses to start without a program, unless an earlier one stands in for it.
@@ -123,10 +129,11 @@ func (m *machine) openCertificate(ctx context.Context, p, running *layout) (err 
 // enact makes a complete layout the current one, for this process and for the parts that start from now on.
 func (m *machine) enact(p *layout) error {
 	old := m.latest.Swap(p)
-	if old == nil || !reflect.DeepEqual(old.Settings, p.Settings) {
+	if old == nil || old.database != p.database || !reflect.DeepEqual(old.Settings, p.Settings) {
 		router := p.router(m.frontSecret, &m.holds)
 		m.routes.Store(&router)
 	}
+	p.shareCertificates()
 	if err := p.budget.limitFront(); err != nil {
 		return err
 	}

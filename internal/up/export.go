@@ -33,6 +33,8 @@ func Export(ctx context.Context, o Options, dir string) error {
 		return fmt.Errorf("%s holds no server: run 'moqmesh up' once first", o.Folder)
 	case p.behindProxy() || p.dialled().web != p.Port:
 		return errors.New("exported programs have public ports of their own, which no proxy or mapping leads to: add --http-listen= --public-url= and the name")
+	case len(p.otherServers()) > 0:
+		return errors.New("the other servers follow this one through 'moqmesh up': remove them first, with 'moqmesh server remove'")
 	}
 	if dir, err = filepath.Abs(dir); err != nil {
 		return err
@@ -43,7 +45,7 @@ func Export(ctx context.Context, o Options, dir string) error {
 	if p.inner, err = p.freePorts(); err != nil {
 		return err
 	}
-	if p.plansTrees() {
+	if p.asksForPeers() {
 		if err := p.readMeterKey(); err != nil {
 			return err
 		}
@@ -76,7 +78,7 @@ func (p *layout) standalone(dir string) map[string]plan.Layers {
 	}
 	set(plan.RelayPart, plan.Values{"web.http.listen": nil, "web.trusted_proxies": nil}, p.ownTLS("listen.tls."),
 		plan.Values{"listen.bind": p.listen(ownRelayPort), relayWeb: p.listen(ownRelayPort), "cluster.node": relayURL})
-	if p.plansTrees() {
+	if p.asksForPeers() {
 		set(plan.RelayPart, plan.Values{"cluster.connect_api": p.serverPeersURL(api, relayURL)})
 	}
 	if p.local() {

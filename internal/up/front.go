@@ -43,6 +43,9 @@ func (p *layout) router(secret string, holds *parts.Holds) http.Handler {
 		"archive": holds.Guard(plan.ArchivePart, to("/archive/", "http", p.inner.archive, "archive")),
 		"fetch":   relay, "announced": relay, "ready": relay, "certificate.sha256": relay, "certificates.json": relay,
 	}
+	if p.database != nil {
+		byPath["up"] = http.HandlerFunc(p.serveJoin)
+	}
 	if p.WHIPPort != 0 {
 		byPath["whip"] = holds.Guard(plan.IngestPart, routeWHIP(to("/", whip, p.inner.whip, "ingest"), to("/whip/", whip, p.inner.whip, "ingest")))
 	}

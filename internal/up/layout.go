@@ -18,13 +18,17 @@ import (
 type layout struct {
 	Settings
 	folder state.Folder
-	member *state.Member // nil on the first server
+	member *state.Member // nil on a server
 	inner  innerPorts
 	pin    string // SHA-256 of the self-signed certificate, without a name
 	// meterKey is the key from which the first server's node token follows; "" = it has not been read yet.
 	meterKey string
 	budget   budget
 	certs    servertls.Certificates
+
+	servers      serverGroup
+	database     *database // nil without PostgreSQL
+	ownNameWaits bool      // whether own_name is not used yet, because it has no certificate
 
 	locate       func(config.Problems) config.Problems // adds their places in the settings
 	overriding   []string                              // flags whose settings are in the file too
@@ -80,6 +84,9 @@ func (p *layout) layers() map[string]plan.Layers {
 		if p.local() { // so is the whole fleet, whose self-signed certificates change with each start
 			all[plan.RelayPart].Defaults["connect.tls.insecure"] = true
 		}
+		if len(p.member.Instances) > 0 {
+			all[plan.MeterPart].Defaults["api.url"] = p.member.Instances
+		}
 		return all
 	}
 	web := p.publicURL()
@@ -97,6 +104,7 @@ func (p *layout) layers() map[string]plan.Layers {
 		add(plan.TranscodePart, p.Transcode, shared.Transcoder(p.service(plan.TranscodePart, "")))
 	}
 	all[plan.FleetPart] = p.fleet(p.relayURL())
+	p.connectServers(all)
 	return all
 }
 
@@ -113,10 +121,10 @@ func (p *layout) node() string {
 	if p.member != nil {
 		return p.member.ID
 	}
-	return "origin"
+	return p.serverID()
 }
 
-func (p *layout) relayURL() string { return p.url("https", p.dialled().QUIC) + "/" }
+func (p *layout) relayURL() string { return p.own().url("https", p.dialled().QUIC) + "/" }
 
 func (p *layout) apiURL() string {
 	if p.member != nil {
@@ -134,17 +142,17 @@ func (p *layout) relay() plan.Relay {
 	if r.Joined {
 		r.URL = cmp.Or(p.member.URL, r.URL) // until the API has accepted a new one
 		r.PeersURL = plan.PeersURL(p.apiURL(), p.member.NodeToken)
-	} else if p.plansTrees() {
+	} else if p.asksForPeers() {
 		r.PeersURL = p.serverPeersURL(p.apiURL(), r.URL)
 	}
 	return r
 }
 
-// plansTrees reports whether the fleet file has cheapest_trees on. The first server then asks the API for its peers although it
-// dials none, since the API plans only for relays that ask.
-func (p *layout) plansTrees() bool {
-	setting := p.Fleet.Get("cheapest_trees")
-	return setting != nil && setting != false
+// asksForPeers reports whether a server's relay gets its links from the API. With PostgreSQL another server may join at any time.
+// With cheapest_trees it asks although it dials none, since the API plans only for relays that ask.
+func (p *layout) asksForPeers() bool {
+	trees := p.Fleet.Get("cheapest_trees")
+	return p.usesPostgres() || trees != nil && trees != false
 }
 
 func (p *layout) serverPeersURL(api, relayURL string) string {
@@ -154,12 +162,6 @@ func (p *layout) serverPeersURL(api, relayURL string) string {
 func (p *layout) readMeterKey() (err error) {
 	p.meterKey, err = p.folder.Read(state.MeterKey)
 	return err
-}
-
-func (p *layout) fleet(relayURL string) plan.Layers {
-	l := p.shared().Fleet(plan.Region{ID: p.Region, Origin: plan.Relay{ID: p.node(), URL: relayURL}})
-	l.User = p.Fleet
-	return l
 }
 
 func (p *layout) service(part, listen string, urls ...string) plan.Service {
@@ -192,7 +194,7 @@ func (p *layout) ingest() plan.Layers {
 	})
 	if p.WHIPPort != 0 {
 		l.Fixed["whip"] = p.inner.whip
-		l.Defaults["whip_public"] = []string{net.JoinHostPort(p.host(), strconv.Itoa(p.dialled().WHIP))}
+		l.Defaults["whip_public"] = []string{net.JoinHostPort(p.own().host(), strconv.Itoa(p.dialled().WHIP))}
 	}
 	if p.RTMPSPort != 0 {
 		l.Fixed["tls.cert"], l.Fixed["tls.key"] = p.certificatePaths(), p.certificatePaths()

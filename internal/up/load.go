@@ -79,6 +79,9 @@ func load(o Options) (state.Record, *layout, error) {
 	if report.File != "" {
 		p.overriding = overriding(flags, report.File)
 	}
+	if err == nil && o.API == "" && record.Member == nil {
+		err = p.loadServers(&record)
+	}
 	return record, p, err
 }
 

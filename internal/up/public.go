@@ -111,7 +111,25 @@ const maxEarlierNames = 10
 
 // names returns all names of this machine. It has a certificate for each, and the front and the relay choose by SNI. The first
 // is the setting name.
-func (s Settings) names() []string { return append([]string{s.Name}, s.EarlierNames...) }
+func (s Settings) names() []string { return append(s.currentNames(), s.EarlierNames...) }
+
+// currentNames returns the name, and the machine's own if it has one.
+func (s Settings) currentNames() []string {
+	return slices.Compact([]string{s.Name, cmp.Or(s.OwnName, s.Name)})
+}
+
+// completeOwnName reports what is wrong with own_name.
+func (s *Settings) completeOwnName() (found config.Problems) {
+	if s.OwnName == "" {
+		return nil
+	}
+	name, ok := certs.Identifier(text.Trim(s.OwnName))
+	found.AddIf(!ok, "own_name", "want a host name such as a.example.com, without https:// or a port")
+	found.AddIf(s.local(), "own_name", "needs the name that the servers share, as in 'moqmesh up live.example.com'")
+	found.AddIf(name == s.Name, "own_name", "is the name that the servers share: want one that leads to this machine alone")
+	s.OwnName = name
+	return found
+}
 
 // completeEarlierNames removes repetitions and the current name, and reports what is not a name.
 func (s *Settings) completeEarlierNames() (found config.Problems) {
@@ -119,7 +137,7 @@ func (s *Settings) completeEarlierNames() (found config.Problems) {
 	for _, written := range s.EarlierNames {
 		name, ok := certs.Identifier(text.Trim(written))
 		found.AddIf(!ok, "earlier_names", "found %.80q, want a host name or an IP address", written)
-		if name != s.Name && !s.local() && !slices.Contains(names, name) {
+		if !slices.Contains(s.currentNames(), name) && !s.local() && !slices.Contains(names, name) {
 			names = append(names, name)
 		}
 	}

@@ -28,23 +28,44 @@ func (p *layout) chooseInterimName() {
 	}
 }
 
-// endInterim puts the name into public addresses as soon as it has a certificate. It returns when ctx ends.
+// awaitOwnCertificate leaves the common name in the first server's own addresses while its own name has no certificate.
+func (p *layout) awaitOwnCertificate() {
+	first := p.servers.self.Region == ""
+	p.ownNameWaits = p.OwnName != "" && first && p.certificateFor(p.OwnName) == nil && p.certificateFor(p.host()) != nil
+}
+
+// own returns the settings with the name that leads to this machine alone.
+func (p *layout) own() Settings {
+	s := p.Settings
+	if s.OwnName != "" && !p.ownNameWaits {
+		s.Name, s.interimName = s.OwnName, ""
+	}
+	return s
+}
+
+// endInterim puts a name into public addresses as soon as it has a certificate. It returns when ctx ends.
 func (m *machine) endInterim(ctx context.Context) error {
 	if m.interimName != "" {
 		m.say("Addresses keep the name %s until %s has a certificate.", m.interimName, m.Name)
 	}
 	for range timing.Ticks(ctx, sharePeriod) {
-		if m.current().interimName == "" || m.certificateFor(m.Name) == nil {
+		p := m.current()
+		name := p.Name
+		if p.ownNameWaits && m.certificateFor(p.OwnName) != nil {
+			name = p.OwnName
+		} else if p.interimName == "" || m.certificateFor(name) == nil {
 			continue
 		}
 		changes, err := m.changeLayout(ctx, func(p *layout) error {
 			p.interimName = ""
+			p.chooseInterimName()
+			p.awaitOwnCertificate()
 			return m.with(p).shareCertificate()
 		})
 		if err == nil {
-			m.say("The name is now %s. %v", m.Name, changes)
+			m.say("The name is now %s. %v", name, changes)
 		} else if ctx.Err() == nil {
-			m.say("Cannot change to the name %s: %v", m.Name, err)
+			m.say("Cannot change to the name %s: %v", name, err)
 			_ = timing.Sleep(ctx, lastRestart) // the loop ends with ctx
 		}
 	}

@@ -24,7 +24,7 @@ const (
 // settleTimeout is how long the summary waits for all parts to report to the API.
 const settleTimeout = 15 * time.Second
 
-// runServer runs the first server of a fleet until ctx ends.
+// runServer runs a server until ctx ends.
 func (m *machine) runServer(ctx context.Context) error {
 	if err := errors.Join(m.writeFiles(), m.folder.Write(state.APIAddress, m.current().apiURL())); err != nil {
 		return err
@@ -38,11 +38,12 @@ func (m *machine) runServer(ctx context.Context) error {
 		return err
 	}
 	record := m.record
-	var announcing sync.WaitGroup
-	defer announcing.Wait()
+	var background sync.WaitGroup
+	defer background.Wait()
 	if !m.started.Load() {
-		announcing.Go(func() { m.announce(ctx, api, record, services) })
+		background.Go(func() { m.announce(ctx, api, record, services) })
 	}
+	background.Go(func() { m.keepSharing(ctx) })
 	return m.makeChanges(ctx)
 }
 
@@ -101,7 +102,7 @@ func (m *machine) announce(ctx context.Context, api *controlapi.Client, record s
 		return
 	}
 	if late == nil {
-		late = awaitReports(ctx, api)
+		late = awaitReports(ctx, api, serviceSuffix(m.serverID()))
 	}
 	if late != nil && ctx.Err() == nil {
 		m.say("Continuing, although not everything works. %v", late)

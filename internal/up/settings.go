@@ -21,9 +21,10 @@ import (
 
 // Settings are the content of up.toml.
 type Settings struct {
-	Name   string `key:"name" help:"public host name or IP address of this machine; without one, or with localhost, only this machine can connect"`
-	Region string `key:"region" help:"id of the first server's region"`
-	Bind   string `key:"bind" help:"IP address to listen on; default: all, or 127.0.0.1 without a name"`
+	Name    string `key:"name" help:"public host name or IP address of this machine; without one, or with localhost, only this machine can connect"`
+	OwnName string `key:"own_name" help:"host name that leads to this machine alone, where several servers share the name"`
+	Region  string `key:"region" help:"id of the first server's region"`
+	Bind    string `key:"bind" help:"IP address to listen on; default: all, or 127.0.0.1 without a name"`
 
 	PublicURL      string          `key:"public_url" help:"https:// URL at which viewers reach this server, if a proxy or a port mapping is in between; it sets the name"`
 	Public         MappedPorts     `key:"public_ports"`
@@ -85,6 +86,7 @@ func (s *Settings) complete(acmeFolder string) (found config.Problems) {
 	}
 	s.Port, s.ACME.Folder = cmp.Or(s.Port, s.Public.web, 443), cmp.Or(s.ACME.Folder, acmeFolder)
 	found = append(found, s.completeProxy()...)
+	found = append(found, s.completeOwnName()...)
 	found = append(found, s.completeEarlierNames()...)
 	_, err := netip.ParseAddr(s.Bind)
 	found.AddIf(s.Bind != "" && err != nil, "bind", "want an IP address of this machine, without a port")

@@ -139,11 +139,11 @@ func validKey[T any](ctx context.Context, saved state.Credential, of controlapi.
 	return "", err
 }
 
-// awaitReports waits until the API has heard from the services, and so knows their addresses.
-func awaitReports(ctx context.Context, api *controlapi.Client) error {
+// awaitReports waits until the API has heard from the services whose ids have a suffix, and so knows their addresses.
+func awaitReports(ctx context.Context, api *controlapi.Client, suffix string) error {
 	ctx, cancel := context.WithTimeout(ctx, settleTimeout)
 	defer cancel()
-	missing := []string{plan.IngestPart, plan.ArchivePart, plan.HLSPart}
+	missing := []string{plan.IngestPart + suffix, plan.ArchivePart + suffix, plan.HLSPart + suffix}
 	for range timing.Ticks(ctx, 100*time.Millisecond) {
 		v, _, _ := api.Fleet(ctx) // an API that is down has heard from nobody
 		missing = slices.DeleteFunc(missing, func(id string) bool {

@@ -9,20 +9,23 @@ import (
 	"github.com/moqmesh/moqmesh/internal/certs"
 	"github.com/moqmesh/moqmesh/internal/cli"
 	"github.com/moqmesh/moqmesh/internal/text"
+	"github.com/moqmesh/moqmesh/internal/up"
+	"github.com/moqmesh/moqmesh/internal/up/shared"
 )
 
 // Join is "moqmesh join".
-var Join = cli.Command{Name: "join", Summary: "add this machine to a fleet as a relay, and run it", Main: joinMain}
+var Join = cli.Command{Name: "join", Summary: "add this machine to a fleet as a relay or a server, and run it", Main: joinMain}
 
 const joinAbout = `Joins the fleet whose control API is at URL, and runs a relay for it. "moqmesh fleet
 invite" prints this command with a ticket. Afterwards "moqmesh up" or the unit moqmesh-up
-starts the relay again.
+starts the relay again. With a ticket of "moqmesh server invite", the machine becomes a
+full server.
 `
 
 func joinMain(ctx context.Context, args []string, std cli.Streams) int {
-	c := newCommand(cli.NewFlags("moqmesh join", "URL", joinAbout), std, "name", "region", "rtmp_port", "rtmps_port", "srt_port", "whip_port")
+	c := newCommand(cli.NewFlags("moqmesh join", "URL", joinAbout), std, "name", "own_name", "region", "rtmp_port", "rtmps_port", "srt_port", "whip_port")
 	c.setting("name", "public host `NAME` of this machine (default: its host name, if that has a domain)")
-	c.flags.StringVar(&c.options.Ticket, "ticket", "", "the `TICKET` (jt_…)")
+	c.flags.StringVar(&c.options.Ticket, "ticket", "", "the `TICKET` (jt_… or jts_…)")
 	file := c.flags.String("ticket-file", "", "`FILE` with the ticket; - = standard input")
 	address, err := c.parse(args)
 	if err == nil && *file != "" {
@@ -32,6 +35,9 @@ func joinMain(ctx context.Context, args []string, std cli.Streams) int {
 	}
 	if c.options.Ticket = text.Trim(c.options.Ticket); err == nil {
 		err = c.setAPI(address)
+	}
+	if err == nil && strings.HasPrefix(c.options.Ticket, shared.TicketPrefix) {
+		c.options, err = up.JoinServers(ctx, c.options)
 	}
 	if err == nil {
 		err = c.run(ctx)
