@@ -13,6 +13,7 @@ import (
 	"github.com/moqmesh/moqmesh/control/heartbeat"
 	"github.com/moqmesh/moqmesh/internal/controlapi"
 	"github.com/moqmesh/moqmesh/internal/tasklog"
+	"github.com/moqmesh/moqmesh/internal/service"
 	"github.com/moqmesh/moqmesh/internal/timing"
 )
 
@@ -34,6 +35,11 @@ const beatTime = period
 
 // run sends heartbeats until ctx ends.
 func (b *beater) run(ctx context.Context) error {
+	defer func() {
+		if service.Restarting(ctx) {
+			b.announceRestart(ctx)
+		}
+	}()
 	failures := 0
 	for {
 		wait, err := b.once(ctx)
@@ -73,6 +79,23 @@ func (b *beater) once(ctx context.Context) (wait time.Duration, err error) {
 	b.failures.Note("the API warns", b.to.Base.String(), warning(reply))
 	b.usual = nextBeat(reply)
 	return b.usual - time.Since(began), nil
+}
+
+// farewellTime limits the last heartbeat, for which a restart waits.
+const farewellTime = 500 * time.Millisecond
+
+// announceRestart sends a last heartbeat, so that the API does not take the silence that follows for the loss of the relay.
+func (b *beater) announceRestart(ctx context.Context) {
+	o := b.watch.newest.Load()
+	if o == nil {
+		return
+	}
+	ctx, cancel := context.WithTimeout(context.WithoutCancel(ctx), farewellTime)
+	defer cancel()
+	beat := b.builder.beat(time.Now(), *o, b.orders.done(b.api))
+	beat.Restarting = true
+	_, err := b.exchange(ctx, beat)
+	b.failures.Note(noHeartbeat, b.to.Base.String(), err)
 }
 
 func (b *beater) exchange(ctx context.Context, beat heartbeat.Beat) (r heartbeat.Reply, err error) {

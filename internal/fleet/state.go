@@ -224,7 +224,11 @@ func (s *State) Beat(now time.Time, b heartbeat.Beat) ([]Alert, error) {
 	if n.heard.IsZero() && n.damper.state() == impaired { // since before a restart
 		n.probation = now.Add(2 * s.file.DownAfter)
 	}
-	if n.take(now, now.Add(s.file.DownAfter), b) {
+	patience := s.file.DownAfter
+	if b.Restarting {
+		patience = max(patience, StartGrace)
+	}
+	if n.take(now, now.Add(patience), b) {
 		n.scopeSync.take(now, s.file.DownAfter, s.issued, b)
 		n.clock.Take(now, b.At, s.file.DownAfter/2)
 		n.misnamed = s.misnamed(now, n)
