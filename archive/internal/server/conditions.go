@@ -36,6 +36,9 @@ func (c *healthCheck) report(now time.Time) condition.Report {
 		reserve: uint64(store.Counters.Reserve.Load()), evicted: store.Counters.EvictedBytes.Load(),
 		uploads: store.Counters.Uploads.Load(), uploadErrors: store.Counters.UploadErrors.Load(), backlog: store.Backlog(),
 	}
+	if c.server.settings.Load().S3.URL != "" { // nothing is deleted to make room then
+		figures.reserve = 0
+	}
 	if free, size, err := store.Space(); err == nil {
 		figures.space = diskspace.Space{Free: uint64(max(free, 0)), Size: uint64(size)}
 	}

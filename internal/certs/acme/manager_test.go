@@ -3,6 +3,7 @@ package acme
 import (
 	"context"
 	"crypto/tls"
+	"fmt"
 	"io"
 	"log/slog"
 	"net"
@@ -186,8 +187,10 @@ func TestAuthorityIsDown(t *testing.T) {
 		log := h.log.String()
 		return strings.Contains(log, "no certificate; will retry") && strings.Contains(log, "connection refused")
 	})
+	eventually(t, "the failure is reported", func() bool { return strings.Contains(fmt.Sprint(h.Failure()), "relay.example: ") })
 	h.start(t, a)
 	first := h.shown(t, a, "relay.example")
+	eventually(t, "the failure is over", func() bool { return h.Failure() == nil })
 	h.stop()
 	a.Stop()
 	next := newHost(t, a, dir, "relay.example")
