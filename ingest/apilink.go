@@ -9,16 +9,19 @@ import (
 
 	"github.com/moqmesh/moqmesh/internal/controlapi/apitypes"
 	"github.com/moqmesh/moqmesh/internal/service/apilink"
+	"github.com/moqmesh/moqmesh/internal/service/expiry"
 	"github.com/moqmesh/moqmesh/internal/service/memberconf"
+	"github.com/moqmesh/moqmesh/internal/service/selfcheck"
 )
 
 func (c Config) memberAPI() memberconf.API { return memberconf.API{URL: c.API, KeyFile: c.APIKeyFile} }
 
 // join reports to the control API in g until ctx ends, if the ingest has a member.id.
-func (s *Server) join(ctx context.Context, g *errgroup.Group) error {
+func (s *Server) join(ctx context.Context, g *errgroup.Group, credentials func() []expiry.Credential) error {
+	check := selfcheck.Check{Credentials: credentials}
 	link, err := apilink.New(s.cfg.Member, apilink.Service{
 		Kind: apitypes.IngestService, API: s.cfg.memberAPI(), Transport: s.api, Log: s.log,
-		Ready: func() error { return s.ready(ctx) }, Describe: s.describe, Apply: s.apply,
+		Ready: func() error { return s.ready(ctx) }, Describe: s.describe, Conditions: check.Report, Apply: s.apply,
 	})
 	if link == nil || err != nil {
 		return err

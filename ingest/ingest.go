@@ -165,7 +165,7 @@ func (s *Server) listen(ctx context.Context, g *errgroup.Group) error {
 		return err
 	}
 	g.Go(func() error { return internal.Run(ctx, certificates.Run, credentials.Run) })
-	if err := s.join(ctx, g); err != nil {
+	if err := s.join(ctx, g, credentials.List); err != nil {
 		return err
 	}
 	for _, src := range s.cfg.sources(func(key, text string) { err = fmt.Errorf("%s: %s", key, text) }) {

@@ -13,7 +13,7 @@ func Of(path string) (Space, error) {
 	if err := syscall.Statfs(path, &st); err != nil {
 		return Space{}, &fs.PathError{Op: "statfs", Path: path, Err: err}
 	}
-	space := Space{Free: uint64(max(st.Bavail, 0)) * uint64(st.Bsize), Size: st.Blocks * uint64(st.Bsize)}
+	space := Space{Free: st.Bavail * uint64(st.Bsize), Size: st.Blocks * uint64(st.Bsize)}
 	if st.Files > 0 && st.Ffree == 0 { // a file system without a fixed number of inodes reports 0 for both
 		space.Free = 0
 	}
