@@ -99,7 +99,7 @@ func (m *machine) startFront(ctx context.Context) error {
 		}
 	})
 	ended := make(chan error, 1)
-	running.Go(func() { ended <- front.serveFront(ctx, http.HandlerFunc(m.route), &f.port) })
+	running.Go(func() { ended <- front.serveFront(ctx, m.withHealth(http.HandlerFunc(m.route)), &f.port) })
 	f.layout = p
 	f.stop = func() {
 		cancel()

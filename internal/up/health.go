@@ -20,6 +20,18 @@ const (
 // apiSilent is the problem (RFC 9457) with which the front answers for the API.
 const apiSilent = `{"title":"Service Unavailable","status":503,"code":"unavailable","detail":"the control API is not answering"}`
 
+// withHealth answers uptime checks on a server, and passes other requests on.
+func (s *supervisor) withHealth(next http.Handler) http.Handler {
+	return http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
+		p := s.current()
+		if r.URL.Path == healthPath && p.member == nil && (r.Method == http.MethodGet || r.Method == http.MethodHead) {
+			healthHandler(p.inner.api, p.Region).ServeHTTP(w, r)
+			return
+		}
+		next.ServeHTTP(w, r)
+	})
+}
+
 // healthHandler asks the API at an address whether the server of a region can serve viewers and encoders. Without the API it cannot.
 func healthHandler(api, region string) http.Handler {
 	target := url.URL{Scheme: "http", Host: api, Path: healthPath, RawQuery: url.Values{"region": {region}}.Encode()}
