@@ -1,0 +1,157 @@
+//go:build e2e
+
+package year
+
+import (
+	"errors"
+	"fmt"
+	"net/url"
+	"slices"
+	"time"
+
+	"github.com/moqmesh/moqmesh/internal/controlapi"
+)
+
+// What the manual allows a crash to cost.
+const (
+	recordingSeconds = 2 * time.Second // the last sync, and the group that it cuts
+	usageSeconds     = 4 * time.Second
+)
+
+// What the protocols may add to the usage: a factor for a viewer, and bytes for a download.
+const maxOverhead, maxHeaders = 1.25, 4096
+
+// period is a time whose recording or usage may be lost.
+type period struct{ from, to time.Time }
+
+type periods []period
+
+func (all periods) have(at time.Time) bool {
+	return slices.ContainsFunc(all, func(p period) bool { return !at.Before(p.from) && !at.After(p.to) })
+}
+
+type issuedKey struct {
+	key string
+	at  time.Time
+}
+
+// ledger knows what the server has to have: the keys that it has issued, and the recording and usage of what the show's viewer got.
+type ledger struct {
+	*year
+	keys       []issuedKey
+	downloads  []arrival // the ledger's own clips, which are usage too
+	unrecorded periods
+	unbilled   map[string]periods // by the part that meters
+}
+
+func (l *ledger) addKey() {
+	s := addStream(l.year, l.show.scope, controlapi.Fields{"namespace": fmt.Sprint("key", time.Now().UnixNano())})
+	l.keys = append(l.keys, issuedKey{s.key, time.Now()})
+}
+
+// mayLoseRecording excuses the time from some point until now.
+func (l *ledger) mayLoseRecording(from time.Time) {
+	l.unrecorded = append(l.unrecorded, period{from, time.Now()})
+}
+
+// crashed excuses what some parts had no chance to save, because they stopped at a time.
+func (l *ledger) crashed(at time.Time, parts ...string) {
+	for _, part := range parts {
+		l.unbilled[part] = append(l.unbilled[part], period{at.Add(-usageSeconds), time.Now()})
+	}
+	if slices.Contains(parts, "ingest") { // the archive fetches from it whatever it has missed
+		l.mayLoseRecording(at.Add(-recordingSeconds))
+	}
+}
+
+// returnTo excuses what has happened since a backup.
+func (l *ledger) returnTo(b backup) {
+	l.keys = slices.DeleteFunc(l.keys, func(k issuedKey) bool { return k.at.After(b.began) })
+	l.crashed(b.began, allParts...)
+	if !b.recordings {
+		l.mayLoseRecording(l.began)
+	}
+}
+
+// check waits until the server has all that it must have up to now.
+func (l *ledger) check() {
+	l.Helper()
+	seen := l.show.arrivals()
+	l.await("no key is lost", l.checkKeys)
+	l.await("no recording is lost", func() error { return l.checkRecordings(seen) })
+	l.await("no usage is lost", func() error { return l.checkUsage(seen) })
+	l.note("%d keys, and the recording and usage of %d frames, are accounted for", len(l.keys), len(seen))
+}
+
+func (l *ledger) checkKeys() error {
+	_, err := l.public(l.first.AccountKey).Streams(l.Context(), "")
+	for _, k := range l.keys {
+		_, refused := l.public(k.key).Post(l.Context(), "/v1/tokens/ingest", []byte("{}"), clientTimeout)
+		err = errors.Join(err, refused)
+	}
+	return err
+}
+
+// checkRecordings downloads all recordings that the API lists, and looks for each frame.
+func (l *ledger) checkRecordings(seen []arrival) error {
+	api := l.public(l.first.OperatorKey)
+	listed, err := api.Recordings(l.Context(), l.show.scope, l.show.ID)
+	if err != nil {
+		return err
+	}
+	recorded := make(map[int64]bool)
+	for _, r := range listed {
+		if r.Bytes == 0 && !r.Live {
+			continue
+		}
+		clip, _, err := api.Clip(l.Context(), r.ID, controlapi.Fields{})
+		if err != nil {
+			return fmt.Errorf("%s: %w", r.Run, err)
+		}
+		file, err := l.get(l.Context(), clip.URL)
+		if err != nil {
+			return fmt.Errorf("%s is listed with %d bytes: %w", r.Run, r.Bytes, err)
+		}
+		l.downloads = append(l.downloads, arrival{bytes: len(file), at: time.Now()})
+		for _, number := range numbersIn(file) {
+			recorded[number] = true
+		}
+	}
+	lost := slices.DeleteFunc(slices.Clone(seen), func(a arrival) bool { return recorded[a.number] || l.unrecorded.have(a.at) })
+	if len(lost) > 0 {
+		return fmt.Errorf("%d frames are in none of %d recordings; they were seen from %.1f to %.1f",
+			len(lost), len(listed), lost[0].at.Sub(l.began).Seconds(), lost[len(lost)-1].at.Sub(l.began).Seconds())
+	}
+	return nil
+}
+
+// checkUsage compares the bytes that viewers are billed for with those that clients got: none is missing, and none counts twice.
+func (l *ledger) checkUsage(seen []arrival) error {
+	usage, _, err := l.public(l.first.OperatorKey).Usage(l.Context(), url.Values{"scope": {l.show.scope}, "from": {l.began.Add(-time.Hour).Format(time.RFC3339)}})
+	if err != nil {
+		return err
+	}
+	var billed, least, most int64
+	for _, u := range usage.Usage {
+		if u.Kind == "viewer" {
+			billed += u.SentBytes
+		}
+	}
+	for part, delivered := range map[string][]arrival{"relay": seen, "archive": l.downloads} {
+		for _, a := range delivered {
+			if !l.unbilled[part].have(a.at) {
+				least += int64(a.bytes)
+			}
+		}
+	}
+	for _, a := range l.show.arrivals() {
+		most += int64(float64(a.bytes) * maxOverhead)
+	}
+	for _, a := range l.downloads {
+		most += int64(a.bytes) + maxHeaders
+	}
+	if billed < least || billed > most {
+		return fmt.Errorf("%d bytes are billed, want from %d to %d", billed, least, most)
+	}
+	return nil
+}
