@@ -69,7 +69,7 @@ func (m *machine) followCertificate(ctx context.Context) error {
 }
 
 // shareCertificate writes the certificates and their keys into the files that the parts watch. Until one has been issued for
-// the name they get a self-signed one. The file of another name without a certificate repeats the first.
+// the name they get an earlier name's, or a self-signed one. The file of another name without a certificate repeats the first.
 func (m *machine) shareCertificate() error {
 	first, err := m.firstCertificate()
 	if err != nil {
@@ -95,6 +95,9 @@ func (m *machine) firstCertificate() (string, error) {
 		return "", fmt.Errorf("tls.cert: the certificate is valid for %v, not %s", m.certs.Store.Names(), m.OwnName)
 	}
 	if cert := m.certificateFor(m.Name); cert != nil {
+		return encodePair(cert)
+	}
+	if cert := m.certificateFor(m.host()); cert != nil {
 		return encodePair(cert)
 	}
 	if m.Cert != "" {

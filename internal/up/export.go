@@ -32,7 +32,7 @@ func Export(ctx context.Context, o Options, dir string) error {
 	case record.Stream.ID == "":
 		return fmt.Errorf("%s holds no server: run 'moqmesh up' once first", o.Folder)
 	case p.behindProxy() || p.dialled().web != p.Port:
-		return errors.New("exported programs have public ports of their own, which no proxy or mapping leads to: add --http-listen= --public-url= and the name")
+		return errors.New("exported programs have public ports of their own, which no proxy or mapping leads to: remove http_listen and public_url from the settings first")
 	case len(p.otherServers()) > 0:
 		return errors.New("the other servers follow this one through 'moqmesh up': remove them first, with 'moqmesh server remove'")
 	}

@@ -64,7 +64,7 @@ func load(o Options) (state.Record, *layout, error) {
 	p := &layout{folder: o.Folder, member: record.Member}
 	_, report, err := Schema.Load(config.Sources{Args: args, Env: os.LookupEnv, ReadFile: config.ReadFile}, func(s *Settings, r *config.Report) config.Problems {
 		if _, set := r.Origins["earlier_names"]; !set {
-			s.EarlierNames = past
+			s.remembered = past
 		}
 		if s.Name == "" && s.PublicURL == "" && o.DefaultName != "" {
 			s.Name, flags["name"] = o.DefaultName, o.DefaultName

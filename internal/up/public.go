@@ -131,17 +131,18 @@ func (s *Settings) completeOwnName() (found config.Problems) {
 	return found
 }
 
-// completeEarlierNames removes repetitions and the current name, and reports what is not a name.
+// completeEarlierNames adds the remembered names, removes repetitions and the current name,
+// and reports what is not a name.
 func (s *Settings) completeEarlierNames() (found config.Problems) {
 	var names []string
-	for _, written := range s.EarlierNames {
+	for _, written := range slices.Concat(s.EarlierNames, s.remembered) {
 		name, ok := certs.Identifier(text.Trim(written))
 		found.AddIf(!ok, "earlier_names", "found %.80q, want a host name or an IP address", written)
 		if !slices.Contains(s.currentNames(), name) && !s.local() && !slices.Contains(names, name) {
 			names = append(names, name)
 		}
 	}
-	found.AddIf(len(names) > maxEarlierNames, "earlier_names", "found %d names, want at most %d", len(names), maxEarlierNames)
-	s.EarlierNames = names
+	found.AddIf(len(s.EarlierNames) > maxEarlierNames, "earlier_names", "found %d names, want at most %d", len(s.EarlierNames), maxEarlierNames)
+	s.EarlierNames, s.remembered = names[:min(len(names), maxEarlierNames)], nil
 	return found
 }

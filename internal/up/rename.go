@@ -14,7 +14,7 @@ func pastNames(r state.Record) []string {
 	if name, ok := certs.Identifier(r.Flags["name"]); r.Names == nil && ok && name != loopback {
 		return []string{name}
 	}
-	return r.Names[:min(len(r.Names), maxEarlierNames)]
+	return r.Names
 }
 
 // chooseInterimName keeps an earlier name in public addresses while the new one has no certificate, since its DNS record may

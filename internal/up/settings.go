@@ -55,7 +55,8 @@ type Settings struct {
 	Transcode config.Table `key:"transcode" flag:"-" help:"further settings of the transcoder, which runs if ffmpeg is installed"`
 	Fleet     config.Table `key:"fleet" flag:"-" help:"further keys of the fleet file, such as alerts, prices_per_gb and cheapest_trees"`
 
-	interimName string // the earlier name that stands in while Name has no certificate; "" = none does
+	remembered  []string // the names of earlier runs, unless earlier_names is set
+	interimName string   // the earlier name that stands in while Name has no certificate; "" = none does
 }
 
 // Schema describes the settings.

@@ -171,7 +171,7 @@ const forgedAddr = "203.0.113.66"
 func (s *namedSite) await(method, address, body string, header ...string) (answer string) {
 	s.t.Helper()
 	testproc.Eventually(s.t, "an answer", func() error {
-		status := 0
+		var status int
 		if status, answer = s.request(s.desk, method, address, body, header...); status/100 != 2 {
 			return fmt.Errorf("%.60s: %d %s", address, status, answer)
 		}
