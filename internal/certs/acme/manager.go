@@ -155,11 +155,8 @@ func (m *Manager) round(ctx context.Context) time.Duration {
 		if h.due(now) && m.passesPrecheck(ctx, h) {
 			m.obtain(ctx, h)
 		}
-		if left := time.Until(h.wait); left > 0 && (!h.valid(now) || h.failed > 0) {
-			wait = min(wait, left)
-		}
-		if left := time.Until(h.renew); h.cert != nil && left > 0 {
-			wait = min(wait, left)
+		if next := h.next(); next.After(now) {
+			wait = min(wait, time.Until(next))
 		}
 		m.show()
 	}

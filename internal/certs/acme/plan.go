@@ -118,10 +118,16 @@ func (h *held) replaces() *tls.Certificate {
 	return h.cert
 }
 
-// due reports whether to ask for a certificate now.
-func (h *held) due(now time.Time) bool {
-	return !now.Before(h.wait) && (h.cert == nil || !now.Before(h.renew))
+// next returns when to ask for a certificate.
+func (h *held) next() time.Time {
+	if h.cert != nil && h.renew.After(h.wait) {
+		return h.renew
+	}
+	return h.wait
 }
+
+// due reports whether to ask for a certificate now.
+func (h *held) due(now time.Time) bool { return !now.Before(h.next()) }
 
 // fail returns how long to wait after an attempt. refused means that the authority was there and said no.
 func (h *held) fail(now time.Time, refused bool) time.Duration {
