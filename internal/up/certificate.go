@@ -7,6 +7,7 @@ import (
 	"encoding/pem"
 	"fmt"
 	"slices"
+	"sync"
 	"time"
 
 	"github.com/moqmesh/moqmesh/internal/certs"
@@ -68,9 +69,14 @@ func (m *machine) followCertificate(ctx context.Context) error {
 	return context.Cause(ctx)
 }
 
+// writingCertificates orders the front and a change of the layout, which write the same files through the same temporary ones.
+var writingCertificates sync.Mutex
+
 // shareCertificate writes the certificates and their keys into the files that the parts watch. Until one has been issued for
 // the name they get an earlier name's, or a self-signed one. The file of another name without a certificate repeats the first.
 func (m *machine) shareCertificate() error {
+	writingCertificates.Lock()
+	defer writingCertificates.Unlock()
 	first, err := m.firstCertificate()
 	if err != nil {
 		return err

@@ -71,8 +71,32 @@ func (s *Servers) Invite(ctx context.Context, name, region string) (v shared.Inv
 	if err != nil {
 		return v, "", err
 	}
+	at = s.own.own().publicURL()
+	if err := s.awaitOwnAddress(ctx, at); err != nil {
+		return v, "", err
+	}
 	v, err = s.store.Invite(ctx, time.Now(), shared.Server{ID: id, Region: region, Name: name})
-	return v, s.own.own().publicURL(), err
+	return v, at, err
+}
+
+// ownNameTimeout is how long an invitation waits for the certificate of an own name that has just been set.
+const ownNameTimeout = 30 * time.Second
+
+// awaitOwnAddress waits until the running server has published the URL with its own name.
+func (s *Servers) awaitOwnAddress(ctx context.Context, url string) error {
+	deadline := time.Now().Add(ownNameTimeout)
+	for {
+		all, err := s.store.Servers(ctx)
+		if err != nil || slices.ContainsFunc(all, func(v shared.Server) bool { return v.ID == s.own.serverID() && v.API == url }) {
+			return err
+		}
+		if time.Now().After(deadline) {
+			return fmt.Errorf("the server does not use the name %s yet: reload it, or see in its log why that name has no certificate", s.own.OwnName)
+		}
+		if err := timing.Sleep(ctx, sharePeriod); err != nil {
+			return err
+		}
+	}
 }
 
 // checkReadyForTwin reports what keeps another machine from sharing this server's work.
