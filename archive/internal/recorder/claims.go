@@ -145,6 +145,7 @@ type contest struct {
 	rival   claim // the best of the twins'; the zero value = they have none
 	own     bool  // this archive has one
 	recent  bool  // a twin has recorded the broadcast within timeline.MaxBreak, and this archive has not since
+	company bool  // a twin is there
 	seniors int   // twins that are there, and come before this archive
 }
 
@@ -159,6 +160,7 @@ func (c *claims) about(broadcast string) (about contest, changed <-chan struct{}
 	_, about.own = c.ours[broadcast]
 	_, about.recent = c.left[broadcast]
 	for tag, present := range c.present {
+		about.company = about.company || present
 		if present && tag < c.tag {
 			about.seniors++
 		}

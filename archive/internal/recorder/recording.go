@@ -164,7 +164,7 @@ func (r *recording) begin(ctx context.Context, changed <-chan struct{}) error {
 		return errNoRoom
 	}
 	r.setRefused(false)
-	previous := r.cfg.Store.Run(r.name, "")
+	previous := r.lastOnAir()
 	var err error
 	if r.target, err = r.open(id); err != nil {
 		return err

@@ -1,6 +1,7 @@
 package recorder
 
 import (
+	"cmp"
 	"context"
 	"errors"
 	"slices"
@@ -30,10 +31,10 @@ const (
 var errBeaten = errors.New("a twin records the broadcast")
 
 // wait returns how long no twin must have recorded a broadcast before this archive does. interrupted says that a twin's run of it
-// has not ended.
-func (c contest) wait(interrupted bool) time.Duration {
+// has not ended. informed says that the twins' runs could be read. Otherwise this archive may just be returning to the network.
+func (c contest) wait(interrupted, informed bool) time.Duration {
 	switch {
-	case interrupted || c.recent:
+	case interrupted || c.recent || !informed && !c.company:
 		return takeoverWait
 	case c.own:
 		return 0
@@ -48,7 +49,7 @@ func (f *follower) awaitTurn(ctx context.Context, changed <-chan struct{}) bool 
 	if f.claims == nil {
 		return true
 	}
-	f.catchUp(ctx)
+	informed := f.catchUp(ctx)
 	free := time.Now() // since when no twin records it
 	for {
 		about, news := f.claims.about(f.name)
@@ -59,7 +60,7 @@ func (f *follower) awaitTurn(ctx context.Context, changed <-chan struct{}) bool 
 			free = time.Now()
 			continue
 		}
-		left := about.wait(f.interrupted()) - time.Since(free)
+		left := about.wait(f.interrupted(), informed) - time.Since(free)
 		if left <= 0 {
 			f.tookOver = about.recent
 			f.claims.stake(f.name, standing(time.Now().UnixMilli()))
@@ -68,7 +69,7 @@ func (f *follower) awaitTurn(ctx context.Context, changed <-chan struct{}) bool 
 		select {
 		case <-news:
 		case <-time.After(left):
-			f.catchUp(ctx)
+			informed = f.catchUp(ctx)
 		case <-changed:
 			return false
 		case <-ctx.Done():
@@ -96,15 +97,26 @@ func (f *follower) leaveTo(ctx context.Context, twin claim, changed <-chan struc
 	}
 }
 
-func (f *follower) catchUp(ctx context.Context) {
+func (f *follower) catchUp(ctx context.Context) bool {
 	ctx, cancel := context.WithTimeout(ctx, catchUpTimeout)
 	defer cancel()
-	f.cfg.Store.CatchUp(ctx)
+	return f.cfg.Store.CatchUp(ctx)
 }
 
 // interrupted reports whether a twin has a run of the broadcast that has not ended.
 func (f *follower) interrupted() bool {
 	return slices.ContainsFunc(f.cfg.Store.Runs(f.name), func(run *store.Run) bool { return run.Twin() != "" && !run.Ended() })
+}
+
+// lastOnAir returns the newest run of the broadcast; nil = there is none. One that an archive has resumed without knowing that its
+// twin had taken over does not count.
+func (f *follower) lastOnAir() *store.Run {
+	newest := f.cfg.Store.Run(f.name, "")
+	if newest == nil || !newest.Superseded() {
+		return newest
+	}
+	last, _ := timeline.Last(f.spans(newest), nil)
+	return cmp.Or(f.cfg.Store.Run(f.name, last.Run), newest)
 }
 
 // rest notes that the follower has stopped recording.

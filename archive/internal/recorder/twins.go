@@ -149,7 +149,8 @@ func (r *Recorder) isLast(duplicate, original *store.Run) bool {
 }
 
 // branch looks for the first place in a timeline that two archives have both filled. The one whose run began earlier, which
-// usually is the one that was lost, moves its spans from there on to a new timeline.
+// usually is the one that was lost, moves its spans from there on to a new timeline. If both runs have the same
+// publisher, it is the other way round, since the later one is a duplicate.
 func (r *Recorder) branch(broadcast, id string) {
 	s, spans := r.cfg.Store, r.cfg.Store.Timeline(broadcast, id)
 	i := 1
@@ -166,7 +167,11 @@ func (r *Recorder) branch(broadcast, id string) {
 	if ours.Twin() != "" {
 		ours, theirs = theirs, ours
 	}
-	if ours.Twin() != "" || cmp.Or(ours.Started().Compare(theirs.Started()), cmp.Compare(theirs.Twin(), s.Tag())) > 0 {
+	stays := cmp.Or(ours.Started().Compare(theirs.Started()), cmp.Compare(theirs.Twin(), s.Tag())) > 0
+	if SourceID(ours) == SourceID(theirs) {
+		stays = !stays
+	}
+	if stays || ours.Twin() != "" {
 		return
 	}
 	r.cfg.Log.Warn("both twins have continued a timeline while they were apart; ours becomes a new one", "broadcast", broadcast, "run", ours.ID)

@@ -35,6 +35,7 @@ func (c *healthCheck) report(now time.Time) condition.Report {
 	figures := storageFigures{
 		reserve: uint64(store.Counters.Reserve.Load()), evicted: store.Counters.EvictedBytes.Load(),
 		uploads: store.Counters.Uploads.Load(), uploadErrors: store.Counters.UploadErrors.Load(), backlog: store.Backlog(),
+		twinsUnreadable: store.TwinsUnreadable(),
 	}
 	if c.server.settings.Load().S3.URL != "" { // nothing is deleted to make room then
 		figures.reserve = 0
@@ -51,7 +52,8 @@ type storageFigures struct {
 	reserve               uint64          // bytes that are kept free by deleting
 	evicted               uint64          // bytes that were deleted for that
 	uploads, uploadErrors uint64
-	backlog               int // files that wait for the bucket
+	backlog               int           // files that wait for the bucket
+	twinsUnreadable       time.Duration // for how long
 }
 
 // storageWatch turns those figures into conditions.
@@ -74,6 +76,9 @@ func (w *storageWatch) report(now time.Time, f storageFigures) condition.Report 
 	}
 	if w.bucketFails(now, f) {
 		detail := fmt.Sprintf("%d files wait on the disk; the archive's log has the error", f.backlog)
+		report.Conditions = append(report.Conditions, condition.New(condition.StorageUnreachable, "bucket", detail))
+	} else if f.twinsUnreadable >= bucketPatience {
+		const detail = "the recordings of a twin cannot be read; the archive's log has the error"
 		report.Conditions = append(report.Conditions, condition.New(condition.StorageUnreachable, "bucket", detail))
 	}
 	w.last = f

@@ -28,6 +28,8 @@ func TestConditionsOfStorage(t *testing.T) {
 		{"more", 1, func() { f.uploadErrors++ }, condition.StorageUnreachable},
 		{"an upload that hangs", 30, func() {}, condition.StorageUnreachable},
 		{"one that succeeds", 1, func() { f.uploads++ }, ""},
+		{"a twin that cannot be read", 1, func() { f.twinsUnreadable = time.Minute }, condition.StorageUnreachable},
+		{"one that can", 1, func() { f.twinsUnreadable = 0 }, ""},
 	} {
 		var got []string
 		for range step.rounds {

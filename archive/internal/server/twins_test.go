@@ -214,8 +214,9 @@ func TestDeletingTheRunOfATwin(t *testing.T) {
 				if left := w.bucket.keys("1/cam/" + doomed.ID); len(left) > 0 {
 					w.t.Errorf("the bucket still has %q", left)
 				}
-				if asked := w.bucket.all["2/archive.requests"]; bytes.Contains(asked, []byte(doomed.ID)) {
-					w.t.Errorf("the archive still asks for %s", asked)
+				asked, err := prefix{w.bucket, "2/", w.two}.Get(w.t.Context(), "archive.requests", 0, 1<<20)
+				if err != nil || bytes.Contains(asked, []byte(doomed.ID)) {
+					w.t.Errorf("the archive still asks for %s: %v", asked, err)
 				}
 			})
 		})

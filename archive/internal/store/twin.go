@@ -11,6 +11,7 @@ import (
 	"slices"
 	"strings"
 	"sync"
+	"sync/atomic"
 	"time"
 
 	"github.com/moqmesh/moqmesh/internal/gate"
@@ -70,6 +71,7 @@ type twin struct {
 	changed   map[string]bool // the keys of the runs to read at once
 	deleted   map[string]bool // the keys of its runs that were deleted here, until it has deleted them too; true = they are erased
 	answers   []string        // those of its requests that have been carried out
+	failing   time.Time       // since when no round has succeeded; zero = the last one has
 	silent    time.Time       // since when its change list stands still; zero = it has none, or that cannot be read
 	begun     int             // rounds of reading its changes
 	done      int
@@ -129,19 +131,42 @@ func (s *Store) FollowTwins(ctx context.Context, hooks TwinHooks) {
 	work.Wait()
 }
 
-// CatchUp waits until the store has read what the twins have listed as changed by now, or has failed to, or ctx ends.
-func (s *Store) CatchUp(ctx context.Context) {
+// CatchUp waits until the store has read what the twins have listed as changed by now, or has failed to, or ctx ends. It
+// reports whether it has read all.
+func (s *Store) CatchUp(ctx context.Context) bool {
 	var work sync.WaitGroup
+	var behind atomic.Bool
 	for _, w := range s.twins {
 		work.Go(func() {
 			w.mu.Lock()
 			wanted := w.begun + 1
 			w.mu.Unlock()
 			signal(w.pollc)
-			_ = w.roundDone.Wait(ctx, &w.mu, func() bool { return w.done >= wanted }) // the caller goes on either way
+			err := w.roundDone.Wait(ctx, &w.mu, func() bool { return w.done >= wanted })
+			if err != nil || w.unreadable() > 0 {
+				behind.Store(true)
+			}
 		})
 	}
 	work.Wait()
+	return !behind.Load()
+}
+
+// TwinsUnreadable returns for how long the prefix of some twin could not be read; 0 = all can.
+func (s *Store) TwinsUnreadable() (longest time.Duration) {
+	for _, w := range s.twins {
+		longest = max(longest, w.unreadable())
+	}
+	return longest
+}
+
+func (w *twin) unreadable() time.Duration {
+	w.mu.Lock()
+	defer w.mu.Unlock()
+	if w.failing.IsZero() {
+		return 0
+	}
+	return max(time.Since(w.failing), 1)
 }
 
 func (w *twin) follow(ctx context.Context, hooks TwinHooks) {
@@ -186,9 +211,15 @@ func (w *twin) readChanges(ctx context.Context, hooks TwinHooks) error {
 	for _, key := range failed {
 		w.changed[key] = true
 	}
+	err = errors.Join(err, readErr)
+	if err == nil {
+		w.failing = time.Time{}
+	} else if w.failing.IsZero() {
+		w.failing = time.Now()
+	}
 	w.done = w.begun
 	w.roundDone.Open()
-	return errors.Join(err, readErr)
+	return err
 }
 
 // poll notes the runs that have changed. If the list does not reach back far enough, it begins a scan.
