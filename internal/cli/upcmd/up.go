@@ -2,7 +2,6 @@
 package upcmd
 
 import (
-	"cmp"
 	"context"
 	"errors"
 	"fmt"
@@ -42,7 +41,7 @@ var pathFlags = []string{"config", "tls-cert", "tls-key", "acme-root", "acme-fol
 type command struct {
 	flags   *cli.FlagSet
 	options up.Options
-	folder  string
+	folders folderFlags
 	json    bool
 	std     cli.Streams
 }
@@ -50,8 +49,7 @@ type command struct {
 // newCommand has a flag for each setting, except those whose keys are in without.
 func newCommand(f *cli.FlagSet, std cli.Streams, without ...string) *command {
 	c := &command{flags: f, std: std, options: up.Options{Flags: make(map[string]string), Notices: std.Err}}
-	f.StringVar(&c.folder, "state", "", "state `FOLDER` (default: /var/lib/moqmesh-up for root, otherwise ~/.local/state/moqmesh)")
-	f.StringVar(&c.options.Bin, "bin", "", "`FOLDER` of the other programs (default: the one of this program)")
+	c.folders.add(f)
 	f.BoolVar(&c.json, "json", false, "print the addresses and keys as one line of JSON")
 	f.BoolVar(&c.options.Verbose, "verbose", false, "print the whole logs of the programs, and not only their warnings")
 	c.setting("config", "settings `FILE` (default: up.toml in the state folder, if it exists)")
@@ -83,13 +81,10 @@ func (c *command) parse(args []string) (string, error) {
 	if err != nil {
 		return "", err
 	}
-	if c.options.Folder, err = state.Find(c.folder); err != nil {
+	if c.options.Folder, c.options.Bin, err = c.folders.find(); err != nil {
 		return "", err
 	}
-	if c.options.Program, err = os.Executable(); err != nil {
-		return "", err
-	}
-	c.options.Bin, err = filepath.Abs(cmp.Or(c.options.Bin, filepath.Dir(c.options.Program)))
+	c.options.Program, err = os.Executable()
 	return strings.Join(rest, ""), err
 }
 
