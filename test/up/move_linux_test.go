@@ -115,6 +115,9 @@ func TestMoveOnTheAir(t *testing.T) {
 		return nil
 	})
 	m.awaitClip(t, recorded)
+	if servers := testproc.Run(t, "server list", m.command(t, "server", "list")); !strings.Contains(string(servers), m.Node) {
+		t.Errorf("the database lists the servers as %s", servers)
+	}
 	member := newUpMachine(t)
 	member.start(t, append(strings.Fields(string(invitation))[1:], member.ports[0])...)
 	testproc.Run(t, "with the ticket and the link from before", m.watchAt(t, member.Relay, "--count", "10"))
