@@ -61,6 +61,8 @@ type Server struct {
 	handshakes *handshakes
 	evicting   sync.WaitGroup
 	restarting atomic.Bool // whether the server stops only to be started again, so that its encoders will return
+	fromLast   restartNote // what the process before this one has left
+	forNext    noteWriter
 
 	limited    [len(limitNames)]atomic.Uint64 // refusals and evictions, in the order of limitNames
 	limitLines throttle.Lines                 // by account
@@ -104,6 +106,9 @@ func (s *Server) Run(ctx context.Context) error {
 
 // start opens the listeners, which serve until the context of run ends. The caller must call run.
 func (s *Server) start(ctx context.Context) (run func(context.Context) error, err error) {
+	if err := service.TakeNote(&s.fromLast); err != nil {
+		s.log.Warn("the note of the last process is ignored", "err", err)
+	}
 	serving, stop := context.WithCancel(context.WithoutCancel(ctx))
 	g, serving := errgroup.WithContext(serving)
 	run = func(ctx context.Context) error {
@@ -386,6 +391,9 @@ func (s *Server) publish(ctx context.Context, b *broadcast, p place) error {
 	}
 	if err == nil {
 		b.w.HLSTarget, b.w.HLSPart, b.w.MSFVersion = s.cfg.HLS.Target, s.cfg.HLS.Part, s.cfg.MSFVersion
+		if b.w.HLSTarget == 0 {
+			b.w.HLSTarget = s.fromLast.hlsTarget(time.Now(), b)
+		}
 		// Until there is media, a standby stays on the air.
 		b.stalled, b.up.announcement = true, b.up.origin.PublishAt("", b.up.b, b.up.cost+stalledCost)
 		err = b.up.connect(first, p)
@@ -441,8 +449,6 @@ func (s *Server) finish(e *encoder) {
 	}
 }
 
-var errRestarting = errors.New("the ingest is restarting")
-
 // end withdraws a broadcast, unless its encoder has come back.
 func (s *Server) end(b *broadcast) {
 	b.mu.Lock()
@@ -454,8 +460,8 @@ func (s *Server) end(b *broadcast) {
 	b.mu.Unlock()
 	s.forget(b)
 	defer b.lease.release()
-	if s.restarting.Load() { // finished tracks would tell viewers, playlists and recordings that the show is over
-		b.up.abort(errRestarting)
+	if s.restarting.Load() {
+		s.forNext.interrupt(b)
 		return
 	}
 	_ = b.w.Close() // the broadcast is over, whatever became of its last catalog
@@ -482,6 +488,11 @@ func (s *Server) endAll() {
 	}
 	ending.Wait()
 	s.evicting.Wait()
+	if s.restarting.Load() {
+		if err := service.LeaveNote(s.forNext.note(time.Now())); err != nil {
+			s.log.Warn("no note for the next process; HLS will resume later", "err", err)
+		}
+	}
 }
 
 // forget frees the name and the slot of a broadcast.

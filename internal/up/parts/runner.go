@@ -127,7 +127,8 @@ func (r *Runner) service(p Part) (s launch.Service, err error) {
 	s = r.Policy
 	s.Name, s.Program, s.Kill, s.Drain = p.Name, p.Program, p.Kill, p.Drain
 	s.Restart = service.RestartSignal
-	s.Env = append([]string{service.Supervised + "=1", "NOTIFY_SOCKET="}, p.Env...) // only this process reports to systemd
+	note := service.NoteVariable + "=" + filepath.Join(r.Dir, p.File+".note")
+	s.Env = append([]string{service.Supervised + "=1", note, "NOTIFY_SOCKET="}, p.Env...) // only this process reports to systemd
 	if !filepath.IsAbs(p.Program) {
 		s.Program = filepath.Join(r.Bin, p.Program)
 	}
