@@ -125,6 +125,7 @@ func TestUpFromThePackage(t *testing.T) {
 		curl -fsSu ":$(printed Password)" -o page "$(printed Page)"
 		await 'api "usage?from=2020-01-01T00:00:00Z" | jq -e ".usage[] | select(.kind == \"viewer\") | .sent_bytes > 0"'`)
 	s.run("live", `await 'moqmesh fleet --json | jq -e ".services[] | select(.kind == \"transcode\") | .status == \"up\""'`) // ffmpeg works in the unit
+	s.changesUnderTheUnit()
 
 	for _, edge := range edges {
 		join := s.run("live", "moqmesh fleet invite --region west --name "+edge+".example.com 2>/dev/null")
@@ -146,6 +147,23 @@ func TestUpFromThePackage(t *testing.T) {
 		s.deadServices()
 		s.exported()
 	}
+}
+
+// changesUnderTheUnit follows docs/tasks/reloading.md and docs/tasks/upgrading.md. The unit keeps its process throughout.
+func (s *upSite) changesUnderTheUnit() {
+	s.run("live", `cd /var/lib/moqmesh-up; pid=$(systemctl show -P MainPID moqmesh-up)
+		install -d -o moqmesh /srv/recordings; install -m 600 /dev/null /etc/moqmesh/hook.url
+		printf '[archive]\nfolder = "/srv/recordings"\n[control]\noperator_alert_url_file = "/etc/moqmesh/hook.url"\n' >up.toml
+		never 'moqmesh check up.toml >/root/check.log'; cat /root/check.log
+		grep 'up.toml:2:1: .*ReadWritePaths=/srv/recordings' /root/check.log; grep 'warning: .*chown moqmesh /etc/moqmesh/hook.url' /root/check.log
+		never 'moqmesh up --reload 2>/root/reload.log'; grep ReadWritePaths=/srv/recordings /root/reload.log
+		printf '[hls]\nlog.level = "debug"\n' >up.toml; systemctl reload moqmesh-up; grep debug run/hls.toml
+		cd; dpkg --force-depends --install moqmesh.deb >dpkg.log 2>&1; cat dpkg.log; grep 'Restarted: front, control' dpkg.log
+		never "readlink /proc/$pid/exe /proc/$(</var/lib/moqmesh-up/run/relay.pid)/exe | grep deleted"
+		[ "$(systemctl show -P MainPID moqmesh-up)" = "$pid" ]
+		fed=$(systemctl show -P WatchdogTimestampMonotonic moqmesh-up); await '[ $(systemctl show -P WatchdogTimestampMonotonic moqmesh-up) != $fed ]'`)
+	s.stream()
+	s.run("desk", "await 'watch_at live'")
 }
 
 func (s *upSite) inBrowser() {
