@@ -191,7 +191,7 @@ func (s joinAPI) move(ctx context.Context, m store.Member, to string) (store.Mem
 	} else if err != nil {
 		return m, err
 	}
-	s.log.Info("relay changed its address", "node", m.ID, "url", address, "peer", callerOf(ctx).address.String())
+	s.log.Info("relay changed its address", "node", m.ID, "addr", address, "peer", callerOf(ctx).address.String())
 	s.docs.RefreshNow(ctx)
 	m.URL = address
 	return m, nil
