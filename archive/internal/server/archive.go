@@ -146,7 +146,8 @@ func newServer(ctx context.Context, cfg conf.Config, l link, origin *moq.Origin,
 	if s.gate, err = httpgate.New(ctx, cfg.Auth.Managed(cfg.Member.Enabled()), cfg.SessionLog, log); err != nil {
 		return nil, err
 	}
-	if s.api, err = apilink.New(cfg.Member, s.asService(cfg)); err != nil {
+	s.api, err = apilink.New(cfg.Member, s.asService(cfg))
+	if err != nil {
 		return nil, err
 	}
 	return s, nil

@@ -60,7 +60,8 @@ func New(ctx context.Context, cfg Config, log *slog.Logger) (*Server, error) {
 	if s.certs, err = cfg.serverTLS().Open(ctx, log); err != nil {
 		return nil, err
 	}
-	if s.api, err = apilink.New(cfg.Member, s.service.asService(s.expiry().List)); err != nil {
+	s.api, err = apilink.New(cfg.Member, s.service.asService(s.expiry().List))
+	if err != nil {
 		return nil, err
 	}
 	ready := func(context.Context) error { return s.service.readiness() }

@@ -71,7 +71,8 @@ func New(ctx context.Context, cfg Config, log *slog.Logger) (_ *Server, err erro
 		Memory: s.memory, Linger: cfg.Linger, Select: s.selects, Meter: s.meter, Shortages: &s.shortages, Log: log,
 	})
 	s.thumbnails = s.newThumbnails(program.Program, log)
-	if s.api, err = apilink.New(cfg.Member, s.asService(log)); err != nil {
+	s.api, err = apilink.New(cfg.Member, s.asService(log))
+	if err != nil {
 		return nil, err
 	}
 	log.Info("transcoder started", "limit", cfg.Limits.pixelRate(), "bytes", s.memory, "cost", cfg.Cost)
