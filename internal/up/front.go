@@ -100,5 +100,5 @@ func (m *machine) serveFront(ctx context.Context, handler http.Handler, kept *ke
 		return err
 	}
 	return ports.Run(ctx, m.certs.Run, m.followCertificate, m.endInterim, expiry.Watch{List: m.certs.Credentials, Log: m.log}.Run,
-		func(ctx context.Context) error { return m.reportShortages(ctx, &limit.shortages) })
+		func(ctx context.Context) error { return m.keepReporting(ctx, &limit.shortages) })
 }

@@ -25,8 +25,8 @@ const (
 	quietPeriod  = 10 * time.Second
 )
 
-// reportShortages tells the control API whose connections the front has closed, and about the conditions of the machine, until ctx ends.
-func (m *machine) reportShortages(ctx context.Context, shortages *quota.Shortages) error {
+// keepReporting tells the control API whose connections the front has closed, and about the conditions of the machine, until ctx ends.
+func (m *machine) keepReporting(ctx context.Context, shortages *quota.Shortages) error {
 	warnings := throttle.Lines{Every: time.Hour}
 	disk := diskspace.Watch{Key: "state folder"}
 	var quietUntil time.Time
