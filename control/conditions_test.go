@@ -212,6 +212,19 @@ func TestSilentFrontRaisesAnAlert(t *testing.T) {
 	})
 }
 
+func TestEndOfAConditionThatGotWorse(t *testing.T) {
+	simulateReports(t, func(t *testing.T, r *reporting) {
+		r.services["archive"].Report = having(condition.DiskFilling, "recordings", "")
+		r.wait(70)
+		r.services["archive"].Report = having(condition.DiskFull, "recordings", "")
+		r.wait(2)
+		r.expect("disk.full archive", "disk.filling#0 disk.filling.ended#1 disk.full#0")
+		if got := r.fleetOverview().Alerts[1].Reason; got != "now a disk is full" {
+			t.Errorf("the end has the reason %q", got)
+		}
+	})
+}
+
 func TestFlappingConditionAlertsTwiceAMinute(t *testing.T) {
 	simulateReports(t, func(t *testing.T, r *reporting) {
 		for range 45 {

@@ -56,5 +56,8 @@ func conditionReport(a fleet.Alert) string {
 	if a.Key != "" {
 		text += " (" + a.Key + ")"
 	}
+	if !a.Begins() && a.Reason != "" {
+		text += ": " + a.Reason
+	}
 	return text
 }

@@ -1,6 +1,7 @@
 package services
 
 import (
+	"strings"
 	"time"
 
 	"github.com/moqmesh/moqmesh/internal/fleet"
@@ -30,7 +31,7 @@ func (w *Alerts) JudgeConditions(now time.Time, reported []fleet.Raised, complet
 		switch {
 		case !a.OfReported():
 		case complete && !current[a.Subject()] && now.Sub(a.At).Abs() >= fleet.Quiet:
-			a.Type, a.Reason, a.Count = fleet.AlertType(a.Kind().End()), "", 0
+			a.Type, a.Reason, a.Count = fleet.AlertType(a.Kind().End()), successor(a, reported), 0
 			due = append(due, w.raise(now, a))
 		default:
 			active++
@@ -51,4 +52,17 @@ func (w *Alerts) JudgeConditions(now time.Time, reported []fleet.Raised, complet
 		}
 	}
 	return due, waiting
+}
+
+// successor returns the reason for the end of an alert whose disk or certificate has another condition now, so that nobody takes
+// the end for good news; "" = it has none.
+func successor(a fleet.Alert, reported []fleet.Raised) string {
+	group, _, _ := strings.Cut(string(a.Type), ".")
+	for _, c := range reported {
+		samePart := c.Node == a.Node && c.Role == a.Role && c.Region == a.Region
+		if samePart && c.Key == a.Key && strings.HasPrefix(string(c.Code), group+".") {
+			return "now " + c.Summary
+		}
+	}
+	return ""
 }

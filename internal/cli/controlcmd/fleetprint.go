@@ -83,9 +83,12 @@ func printFleet(out io.Writer, v fleet.Overview) error {
 		fmt.Fprintln(out, "\nActive alerts:")
 	}
 	for _, a := range v.Ongoing {
-		acknowledged := ""
+		remark := ""
 		if a.Acknowledged != nil {
-			acknowledged = ", acknowledged"
+			remark = ", acknowledged"
+		}
+		if !v.Agrees(a.Alert) {
+			remark += ", no longer so"
 		}
 		what := string(a.Type)
 		if a.Resource != "" {
@@ -93,7 +96,7 @@ func printFleet(out io.Writer, v fleet.Overview) error {
 		} else if a.Key != "" {
 			what += " (" + a.Key + ")"
 		}
-		_, _ = fmt.Fprintf(out, "%s: %s since %s%s\n", topology.Printable(a.Name()), topology.Printable(what), a.At.UTC().Format(time.RFC3339), acknowledged)
+		_, _ = fmt.Fprintf(out, "%s: %s since %s%s\n", topology.Printable(a.Name()), topology.Printable(what), a.At.UTC().Format(time.RFC3339), remark)
 	}
 	if v.Webhook != nil && v.Webhook.Reason != "" {
 		fmt.Fprintf(out, "\nAlerts do not arrive: %s\n", topology.Printable(v.Webhook.Reason))
