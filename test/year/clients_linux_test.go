@@ -226,7 +226,7 @@ func (s *show) seenSince(since time.Time) error {
 	s.mu.Lock()
 	defer s.mu.Unlock()
 	if len(s.seen) < groupFrames || s.seen[len(s.seen)-groupFrames].at.Before(since) {
-		return fmt.Errorf("the viewer has left with: %v", s.err)
+		return fmt.Errorf("the viewer has left with: %w", s.err)
 	}
 	return nil
 }

@@ -14,8 +14,8 @@ import (
 
 // What the manual allows a crash to cost.
 const (
-	recordingSeconds = 2 * time.Second // the last sync, and the group that it cuts
-	usageSeconds     = 4 * time.Second
+	recordingLoss = 2 * time.Second // the last sync, and the group that it cuts
+	usageLoss     = 4 * time.Second
 )
 
 // What the protocols may add to the usage: a factor for a viewer, and bytes for a download.
@@ -57,10 +57,10 @@ func (l *ledger) mayLoseRecording(from time.Time) {
 // crashed excuses what some parts had no chance to save, because they stopped at a time.
 func (l *ledger) crashed(at time.Time, parts ...string) {
 	for _, part := range parts {
-		l.unbilled[part] = append(l.unbilled[part], period{at.Add(-usageSeconds), time.Now()})
+		l.unbilled[part] = append(l.unbilled[part], period{at.Add(-usageLoss), time.Now()})
 	}
 	if slices.Contains(parts, "ingest") { // the archive fetches from it whatever it has missed
-		l.mayLoseRecording(at.Add(-recordingSeconds))
+		l.mayLoseRecording(at.Add(-recordingLoss))
 	}
 }
 
