@@ -138,6 +138,10 @@ func openPostgres(at string) (*Store, error) {
 // unanswered.
 const keepAliveAfter = 5 * time.Second
 
+// abandonedAfter is how long an instance that is cut off within a transaction keeps its locks. An encoder that reconnects to another
+// instance may wait for them, and has to be on the air within 10 s.
+const abandonedAfter = 5 * time.Second
+
 // maxIdle is how long an unused connection is kept.
 const maxIdle = time.Minute
 
@@ -150,10 +154,11 @@ const maxIdle = time.Minute
 func prepare(ctx context.Context, conn *pgx.Conn) error {
 	_, err := conn.Exec(ctx, fmt.Sprintf(`SET enable_seqscan = off;
 		SET tcp_keepalives_idle = %d; SET tcp_keepalives_interval = %d; SET tcp_keepalives_count = 5;
-		SET idle_in_transaction_session_timeout = %d;
+		SET idle_in_transaction_session_timeout = %[5]d;
 		SELECT set_config(name, value, false) FROM (VALUES ('jit', 'off'), ('tcp_user_timeout', '%[3]d'), ('idle_session_timeout', '%[4]d')) AS v (name, value)
 		WHERE current_setting(name, true) IS NOT NULL -- from PostgreSQL 11, 12 and 14 on
-		`, keepAliveAfter/time.Second, keepAliveAfter/5/time.Second, 2*keepAliveAfter/time.Millisecond, 3*maxIdle/time.Millisecond))
+		`, keepAliveAfter/time.Second, keepAliveAfter/5/time.Second, 2*keepAliveAfter/time.Millisecond, 3*maxIdle/time.Millisecond,
+		abandonedAfter/time.Millisecond))
 	return err
 }
 
