@@ -295,7 +295,7 @@ func (w *twin) beginScan(ctx context.Context) error {
 	if err != nil {
 		return err
 	}
-	w.store.log.Info("reading the list of a twin's recordings", "twin", w.tag, "broadcasts", len(broadcasts))
+	w.store.log.Info("reading the list of a twin's recordings", "twin", w.tag)
 	w.unlisted = broadcasts
 	w.mu.Lock()
 	defer w.mu.Unlock()
