@@ -280,7 +280,7 @@ func Run(ctx context.Context, url string, cfg Config, up func(*Client)) error {
 		case cfg.GiveUp > 0 && time.Since(failing) >= cfg.GiveUp:
 			return err
 		}
-		if time.Since(began) >= stable {
+		if time.Since(began) >= stable || drained(err) {
 			wait = cfg.Initial
 		}
 		pause := retryWait(err, wait)
@@ -290,6 +290,12 @@ func Run(ctx context.Context, url string, cfg Config, up func(*Client)) error {
 		}
 		wait = min(time.Duration(float64(wait)*cfg.Multiplier), cfg.Max)
 	}
+}
+
+// drained reports whether a relay has closed a session because it is stopping on purpose, which is no reason to wait longer.
+func drained(err error) bool {
+	closed, ok := errors.AsType[*session.CloseError](err)
+	return ok && closed.Remote && closed.Code == session.CodeGoawayTimeout
 }
 
 // minRetry is the shortest wait that a full relay can ask for.

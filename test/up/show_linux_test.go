@@ -90,7 +90,7 @@ func (m *upMachine) startShow(t *testing.T) *show {
 	s.viewers["HLS"] = parts
 	running.Go(func() {
 		player := hlscheck.Viewer{T: t, Get: strictGet(t, parts), LongFrames: true}
-		if player.Follow(ctx, m.HLS); ctx.Err() == nil {
+		if player.Follow(ctx, m.HLS); ctx.Err() == nil && !t.Failed() {
 			t.Error("the playlists have ended")
 		}
 	})
