@@ -4,7 +4,6 @@ import (
 	"context"
 	"errors"
 	"fmt"
-	"os"
 	"strings"
 
 	"github.com/moqmesh/moqmesh/internal/condition"
@@ -162,19 +161,13 @@ func (m *machine) rollBack(ctx context.Context, to *layout, cause error) error {
 
 // switchTo brings the front and the parts from whatever they run with to a layout. It stops at the first that does not start.
 func (m *machine) switchTo(ctx context.Context, p *layout) (changes Changes, err error) {
-	fleetFile := func() string {
-		content, _ := os.ReadFile(m.folder.Path("run/fleet.json")) // a member has none
-		return string(content)
-	}
-	oldFleet := fleetFile()
 	if err := m.enact(p); err != nil {
 		return changes, err
 	}
-	if err := m.writeFiles(); err != nil {
+	files := p.layers()
+	delete(files, plan.FleetPart) // see [machine.updateFleetFile]
+	if err := plan.WriteFiles(state.Folder(m.folder.Path("run")), files); err != nil {
 		return changes, err
-	}
-	if fleetFile() != oldFleet { // the API watches it
-		changes.Updated = append(changes.Updated, plan.FleetPart)
 	}
 	if !m.front.fits(p) {
 		if err := m.startFront(ctx); err != nil {

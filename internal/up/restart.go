@@ -44,7 +44,7 @@ func (m *machine) restartParts(ctx context.Context, changes *Changes) (failed er
 				return err
 			}
 		}
-		failed = errors.Join(failed, m.takeStep(ctx, step, toStart))
+		failed = errors.Join(failed, m.takeStep(ctx, step, toStart, changes))
 		if ctx.Err() != nil || failed != nil && m.upgrading == nil {
 			break
 		}
@@ -91,13 +91,16 @@ func needsRestart(old, next parts.Part) bool {
 }
 
 // takeStep restarts those parts of a step that are in toStart. The front holds their requests meanwhile.
-func (m *machine) takeStep(ctx context.Context, step restartStep, toStart map[string]parts.Part) (failed error) {
+func (m *machine) takeStep(ctx context.Context, step restartStep, toStart map[string]parts.Part, changes *Changes) (failed error) {
 	release := make(map[string]func())
 	for _, name := range step.stop {
 		if _, ok := toStart[name]; ok {
 			release[name] = m.holds.Begin(name)
 			m.runner.Interrupt(name)
 		}
+	}
+	if slices.Contains(step.stop, plan.MeterPart) {
+		failed = m.updateFleetFile(changes)
 	}
 	for _, name := range step.start {
 		part, ok := toStart[name]
@@ -116,4 +119,25 @@ func (m *machine) takeStep(ctx context.Context, step restartStep, toStart map[st
 		release[name]()
 	}
 	return failed
+}
+
+// updateFleetFile writes the fleet file, which the API watches. If the relay's URL changes, that has to happen while its agent is
+// stopped: the API takes a heartbeat with another URL than the file's for a mistake, and raises an alert.
+func (m *machine) updateFleetFile(changes *Changes) error {
+	layers, isServer := m.current().layers()[plan.FleetPart]
+	if !isServer {
+		return nil
+	}
+	name, content, err := layers.File(plan.FleetPart)
+	if old, _ := m.folder.Read("run/" + name); err != nil || old == string(content) {
+		return err
+	}
+	if err := m.folder.Write("run/"+name, string(content)); err != nil {
+		return err
+	}
+	changes.Updated = slices.Insert(changes.Updated, 0, plan.FleetPart)
+	if api, runs := m.runner.Running(plan.ControlPart); runs {
+		m.runner.Reload(api) // so that it need not notice the change before the relay asks for its peers
+	}
+	return nil
 }
