@@ -195,7 +195,8 @@ func (c runCopy) decode() (broadcast string, tracks map[string]trackManifest, er
 		if err != nil || folder(name) != inFolder {
 			return "", nil, invalid
 		}
-		if state.Pages, err = withUnknownPages(state.Pages, nil); err != nil {
+		state.Pages, err = withUnknownPages(state.Pages, nil)
+		if err != nil {
 			return "", nil, invalid
 		}
 		for _, p := range state.Pages {
