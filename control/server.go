@@ -20,7 +20,6 @@ import (
 	"github.com/moqmesh/moqmesh/control/internal/alerting"
 	"github.com/moqmesh/moqmesh/control/internal/checkpoint"
 	"github.com/moqmesh/moqmesh/control/internal/store"
-	"github.com/moqmesh/moqmesh/control/internal/storemove"
 	"github.com/moqmesh/moqmesh/control/internal/tracker"
 	"github.com/moqmesh/moqmesh/control/internal/webhook"
 	"github.com/moqmesh/moqmesh/internal/config"
@@ -79,7 +78,7 @@ func New(ctx context.Context, cfg conf.Control, log *slog.Logger) (*Server, erro
 	if warning != "" {
 		log.Warn("configuration", "warning", warning)
 	}
-	if err := storemove.RefuseMoved(at); err != nil {
+	if err := store.RefuseMoved(at); err != nil {
 		return nil, err
 	}
 	if s.store, err = store.Open(at); err != nil {

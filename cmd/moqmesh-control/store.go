@@ -61,7 +61,7 @@ func migrate(ctx context.Context, p program, _ string, flags []string) error {
 		if err := s.Migrate(ctx); err != nil {
 			return err
 		}
-		if err := control.ImportStore(ctx, cfg, s); err != nil {
+		if err := s.Import(ctx, cfg.StoreImport); err != nil {
 			return err
 		}
 		schema, err := s.Schema(ctx)

@@ -15,8 +15,8 @@ import (
 // uncopied are the tables that a copy fills by itself, or that only save work.
 var uncopied = []string{"goose_db_version", "waiting_blocks", "route_changes"}
 
-// CheckEmpty migrates the store, and returns [ErrNotEmpty] if it holds data.
-func (s *database) CheckEmpty(ctx context.Context) error {
+// checkEmpty migrates the store, and returns [ErrNotEmpty] if it holds data.
+func (s *database) checkEmpty(ctx context.Context) error {
 	if err := s.Migrate(ctx); err != nil {
 		return err
 	}
@@ -27,9 +27,9 @@ func (s *database) CheckEmpty(ctx context.Context) error {
 	return empty(ctx, s.read, schema)
 }
 
-// CopyFrom fills this empty store from an SQLite store that nobody changes, completely or not at all. Both have to be migrated.
+// copyFrom fills this empty store from an SQLite store that nobody changes, completely or not at all. Both have to be migrated.
 // Unlike a restore it takes everything, such as tickets and the state of alerts, and ends no token.
-func (s *database) CopyFrom(ctx context.Context, now time.Time, from *Store) error {
+func (s *database) copyFrom(ctx context.Context, now time.Time, from *Store) error {
 	schema, err := from.Schema(ctx)
 	if err != nil {
 		return err
@@ -56,8 +56,8 @@ func (s *database) CopyFrom(ctx context.Context, now time.Time, from *Store) err
 	})
 }
 
-// Checkpoint moves the write-ahead log of an SQLite store into its file, which is then complete by itself.
-func (s *database) Checkpoint(ctx context.Context) error {
+// checkpoint moves the write-ahead log of an SQLite store into its file, which is then complete by itself.
+func (s *database) checkpoint(ctx context.Context) error {
 	var busy, logged, moved int
 	if err := s.write.QueryRowContext(ctx, `PRAGMA wal_checkpoint(TRUNCATE)`).Scan(&busy, &logged, &moved); err != nil {
 		return explain("checkpoint store", err)

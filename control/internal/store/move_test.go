@@ -1,4 +1,4 @@
-package storemove
+package store
 
 import (
 	"bytes"
@@ -12,29 +12,21 @@ import (
 
 	"github.com/google/go-cmp/cmp"
 
-	"github.com/moqmesh/moqmesh/control/internal/store"
 	"github.com/moqmesh/moqmesh/control/internal/storelock"
 	"github.com/moqmesh/moqmesh/internal/test/testpostgres"
 	"github.com/moqmesh/moqmesh/internal/test/testtool"
 )
 
-func must(t *testing.T, err error) {
+func openForMove(t *testing.T, at string) *Store {
 	t.Helper()
-	if err != nil {
-		t.Fatal(err)
-	}
-}
-
-func open(t *testing.T, at string) *store.Store {
-	t.Helper()
-	s, err := store.Open(at)
+	s, err := Open(at)
 	must(t, err)
 	t.Cleanup(func() { _ = s.Close() }) // some tests have closed it
 	return s
 }
 
-// rows returns the rows of a backup without the revisions, which a move raises.
-func rows(t *testing.T, s *store.Store) []string {
+// sortedRows returns the rows of a backup without the revisions, which a move raises.
+func sortedRows(t *testing.T, s *Store) []string {
 	t.Helper()
 	var backup bytes.Buffer
 	must(t, s.Backup(t.Context(), time.Time{}, &backup))
@@ -45,24 +37,24 @@ func rows(t *testing.T, s *store.Store) []string {
 	return lines
 }
 
-// released returns an SQLite file of a release, with a row in each table and a note, and its rows.
-func released(t *testing.T) (file string, want []string) {
+// releasedFile returns an SQLite file of a release, with a row in each table and a note, and its rows.
+func releasedFile(t *testing.T) (file string, want []string) {
 	t.Helper()
-	backup, err := os.ReadFile("../store/testdata/schema-23/backup.jsonl")
+	backup, err := os.ReadFile("testdata/schema-23/backup.jsonl")
 	must(t, err)
 	file = filepath.Join(t.TempDir(), "control.db")
-	s := open(t, file)
+	s := openForMove(t, file)
 	must(t, s.Restore(t.Context(), time.Unix(1, 0), bytes.NewReader(backup)))
 	must(t, s.SetNote(t.Context(), time.Now(), "mine", "kept"))
-	want = rows(t, s)
+	want = sortedRows(t, s)
 	must(t, s.Close())
 	return file, want
 }
 
-func expectMoved(t *testing.T, file string, to *store.Store, want []string) {
+func expectMoved(t *testing.T, file string, to *Store, want []string) {
 	t.Helper()
-	must(t, Import(t.Context(), file, to))
-	if diff := cmp.Diff(want, rows(t, to)); diff != "" {
+	must(t, to.Import(t.Context(), file))
+	if diff := cmp.Diff(want, sortedRows(t, to)); diff != "" {
 		t.Errorf("rows (-file +database):\n%s", diff)
 	}
 	if note, err := to.Note(t.Context(), "mine"); note != "kept" {
@@ -71,10 +63,10 @@ func expectMoved(t *testing.T, file string, to *store.Store, want []string) {
 	if at, err := to.Restored(t.Context()); at.Unix() != 1 {
 		t.Errorf("the move counts as a restore at %v, which ends tokens: %v", at, err)
 	}
-	if RefuseMoved(file) == nil || exists(file+movingSuffix) {
+	if RefuseMoved(file) == nil || fileExists(file+movingSuffix) {
 		t.Error("the file is still in use")
 	}
-	if diff := cmp.Diff(want, rows(t, open(t, file+movedSuffix))); diff != "" {
+	if diff := cmp.Diff(want, sortedRows(t, openForMove(t, file+movedSuffix))); diff != "" {
 		t.Errorf("rows of the file (-before +after):\n%s", diff)
 	}
 }
@@ -83,31 +75,31 @@ func TestImport(t *testing.T) {
 	testtool.Slow(t)
 	postgres := testpostgres.Start(t)
 	t.Run("twice", func(t *testing.T) {
-		file, want := released(t)
-		to := open(t, postgres.Database())
+		file, want := releasedFile(t)
+		to := openForMove(t, postgres.Database())
 		expectMoved(t, file, to, want)
 		expectMoved(t, file, to, want)
 	})
 	t.Run("interrupted after the copy", func(t *testing.T) {
-		file, want := released(t)
-		to := open(t, postgres.Database())
+		file, want := releasedFile(t)
+		to := openForMove(t, postgres.Database())
 		must(t, copyOnce(t.Context(), file, to))
 		expectMoved(t, file, to, want)
 	})
 	t.Run("the file was served after the copy", func(t *testing.T) {
-		file, _ := released(t)
-		to := open(t, postgres.Database())
-		must(t, errors.Join(copyOnce(t.Context(), file, to), Cancel(file)))
-		if err := Import(t.Context(), file, to); err == nil || !exists(file) {
+		file, _ := releasedFile(t)
+		to := openForMove(t, postgres.Database())
+		must(t, errors.Join(copyOnce(t.Context(), file, to), CancelMove(file)))
+		if err := to.Import(t.Context(), file); err == nil || !fileExists(file) {
 			t.Errorf("an outdated copy has become the store: %v", err)
 		}
 	})
 	t.Run("the file is being served", func(t *testing.T) {
-		file, _ := released(t)
+		file, _ := releasedFile(t)
 		lock, err := storelock.Take(t.Context(), file)
 		must(t, err)
 		defer func() { must(t, lock.Close()) }()
-		if err := Import(t.Context(), file, open(t, postgres.Database())); !errors.Is(err, storelock.ErrInUse) {
+		if err := openForMove(t, postgres.Database()).Import(t.Context(), file); !errors.Is(err, storelock.ErrInUse) {
 			t.Errorf("got %v", err)
 		}
 	})

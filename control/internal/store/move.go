@@ -1,9 +1,4 @@
-// Package storemove moves the API's data from an SQLite file to PostgreSQL, so that a crash at any moment loses no change.
-//
-// Exactly one of the two is the store at any time: the file for as long as it has its name, and then the database. The steps are
-// to lock the file, to create FILE.moving, to copy in one transaction, and to rename the file to FILE.moved. FILE.moving says that
-// the file has not changed since the database was empty, so data in the database is a finished copy.
-package storemove
+package store
 
 import (
 	"context"
@@ -14,23 +9,37 @@ import (
 	"path/filepath"
 	"time"
 
-	"github.com/moqmesh/moqmesh/control/internal/store"
 	"github.com/moqmesh/moqmesh/control/internal/storelock"
 	"github.com/moqmesh/moqmesh/internal/fsutil"
 )
 
 const movingSuffix, movedSuffix = ".moving", ".moved"
 
-func exists(file string) bool {
+func fileExists(file string) bool {
 	_, err := os.Stat(file)
 	return !errors.Is(err, fs.ErrNotExist)
 }
 
-// Import moves the data of an SQLite file into an empty store. It does nothing if there is no such file.
-func Import(ctx context.Context, file string, to *store.Store) error {
-	if !exists(file) {
+// Import moves the data of an SQLite file into this empty PostgreSQL store, so that a crash at any moment loses no change. It does
+// nothing if there is no such file, or file is "".
+//
+// Exactly one of the two is the store at any time: the file for as long as it has its name, and then the database. The steps are
+// to lock the file, to create FILE.moving, to copy in one transaction, and to rename the file to FILE.moved. FILE.moving says that
+// the file has not changed since the database was empty, so data in the database is a finished copy.
+func (s *Store) Import(ctx context.Context, file string) error {
+	switch {
+	case file != "" && !s.postgres:
+		return errors.New("store_import: needs a PostgreSQL store")
+	case !fileExists(file):
 		return nil
 	}
+	if err := move(ctx, file, s); err != nil {
+		return fmt.Errorf("move %s to PostgreSQL: %w", file, err)
+	}
+	return nil
+}
+
+func move(ctx context.Context, file string, to *Store) error {
 	lock, err := storelock.Take(ctx, file)
 	if err != nil {
 		return err
@@ -42,11 +51,11 @@ func Import(ctx context.Context, file string, to *store.Store) error {
 	if err := os.Rename(file, file+movedSuffix); err != nil {
 		return err
 	}
-	return Cancel(file)
+	return CancelMove(file)
 }
 
-func copyOnce(ctx context.Context, file string, to *store.Store) (err error) {
-	from, err := store.Open(file)
+func copyOnce(ctx context.Context, file string, to *Store) (err error) {
+	from, err := Open(file)
 	if err != nil {
 		return err
 	}
@@ -58,10 +67,10 @@ func copyOnce(ctx context.Context, file string, to *store.Store) (err error) {
 	if err != nil {
 		return err
 	}
-	if err := from.Checkpoint(ctx); err != nil {
+	if err := from.checkpoint(ctx); err != nil {
 		return err
 	}
-	if err := to.CheckEmpty(ctx); errors.Is(err, store.ErrNotEmpty) {
+	if err := to.checkEmpty(ctx); errors.Is(err, ErrNotEmpty) {
 		return checkCopied(ctx, file, identity, to)
 	} else if err != nil {
 		return err
@@ -69,12 +78,12 @@ func copyOnce(ctx context.Context, file string, to *store.Store) (err error) {
 	if err := fsutil.WriteFile(file+movingSuffix, nil, fsutil.Options{Mode: 0o600}); err != nil {
 		return err
 	}
-	return to.CopyFrom(ctx, time.Now(), from)
+	return to.copyFrom(ctx, time.Now(), from)
 }
 
 // checkCopied refuses a store with data, unless that is the copy of an interrupted move.
-func checkCopied(ctx context.Context, file, identity string, to *store.Store) error {
-	if exists(file + movingSuffix) {
+func checkCopied(ctx context.Context, file, identity string, to *Store) error {
+	if fileExists(file + movingSuffix) {
 		if found, err := to.Identity(ctx); err != nil || found == identity {
 			return err
 		}
@@ -82,9 +91,9 @@ func checkCopied(ctx context.Context, file, identity string, to *store.Store) er
 	return errors.New("the PostgreSQL database is not empty: name an empty one; or, to use its data in place of the file's, move the file away")
 }
 
-// Cancel ends an interrupted move, so that the file may change again. The caller has its lock.
-func Cancel(file string) error {
-	if !exists(file + movingSuffix) {
+// CancelMove ends an interrupted move, so that the file may change again. The caller has its lock.
+func CancelMove(file string) error {
+	if !fileExists(file + movingSuffix) {
 		return nil
 	}
 	return errors.Join(os.Remove(file+movingSuffix), fsutil.SyncDir(filepath.Dir(file), fsutil.Options{}))
@@ -92,7 +101,7 @@ func Cancel(file string) error {
 
 // RefuseMoved keeps an API with outdated settings from creating an empty store in place of one that was moved.
 func RefuseMoved(at string) error {
-	if !store.IsPostgres(at) && !exists(at) && exists(at+movedSuffix) {
+	if !IsPostgres(at) && !fileExists(at) && fileExists(at+movedSuffix) {
 		return fmt.Errorf("the store %s was moved to PostgreSQL: name that; or, to give up all changes since, rename %s back", at, at+movedSuffix)
 	}
 	return nil
