@@ -7,7 +7,7 @@ import (
 	"time"
 
 	"github.com/moqmesh/moqmesh/internal/media/hlsindex"
-	"github.com/moqmesh/moqmesh/internal/media/hlsindex/feed"
+	hlsfeed "github.com/moqmesh/moqmesh/internal/media/hlsindex/feed"
 )
 
 var errRestarting = errors.New("the ingest is restarting")
@@ -45,7 +45,7 @@ func (w *noteWriter) interrupt(b *broadcast) {
 	defer b.up.abort(errRestarting)
 	ctx, cancel := context.WithTimeout(context.Background(), catalogTimeout)
 	defer cancel()
-	c, _ := feed.Source{Broadcast: b.up.b}.Catalog(ctx, hlsindex.Catalog.Indexed) // without one there are no playlists to continue
+	c, _ := hlsfeed.Source{Broadcast: b.up.b}.Catalog(ctx, hlsindex.Catalog.Indexed) // without one there are no playlists to continue
 	w.mu.Lock()
 	defer w.mu.Unlock()
 	if w.targets == nil {
