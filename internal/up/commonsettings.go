@@ -37,9 +37,6 @@ func (s Settings) commonSettings() plan.Values {
 		"acme.directory": s.ACME.Directory, "acme.root": s.ACME.Root, "acme.email": s.ACME.Email, "acme.profile": s.ACME.Profile,
 		"acme.eab_key_id": s.ACME.KeyID, "acme.eab_key_file": s.ACME.KeyFile,
 	}
-	if len(s.EarlierNames) > 0 {
-		values["earlier_names"] = s.EarlierNames
-	}
 	tables := map[string]config.Table{
 		plan.RelayPart: s.Relay, plan.MeterPart: s.Meter, plan.ControlPart: s.Control, plan.IngestPart: s.Ingest,
 		plan.ArchivePart: s.Archive, plan.HLSPart: s.HLS, plan.TranscodePart: s.Transcode, plan.FleetPart: s.Fleet,

@@ -44,6 +44,7 @@ type joinCall struct {
 type joinAnswer struct {
 	Server   state.Server      `json:"server"`
 	OwnName  string            `json:"own_name"`
+	Names    []string          `json:"names"` // the common name and the earlier ones
 	Account  state.Credential  `json:"account"`
 	Stream   state.Credential  `json:"stream"`
 	Secrets  map[string]string `json:"secrets"`
@@ -94,6 +95,10 @@ func refuseJoin(w http.ResponseWriter, status int, detail string) {
 
 // admitServer redeems a ticket, and returns all that the new server needs.
 func (p *layout) admitServer(ctx context.Context, call joinCall) (joinAnswer, error) {
+	secrets, err := p.readSharedSecrets()
+	if err != nil || len(secrets) < len(sharedSecrets) {
+		return joinAnswer{}, errors.New("a key of the server is damaged or missing")
+	}
 	server, err := p.database.Redeem(ctx, time.Now(), call.Ticket, call.Machine)
 	if err != nil {
 		return joinAnswer{}, err
@@ -104,7 +109,8 @@ func (p *layout) admitServer(ctx context.Context, call joinCall) (joinAnswer, er
 	}
 	h := joinAnswer{
 		Server:  state.Server{ID: server.ID, Region: server.Region, Joined: server.Joined, Fleet: p.servers.self.Fleet, Machine: call.Machine},
-		OwnName: server.Name, Account: record.Account, Stream: record.Stream, Secrets: p.readSharedSecrets(), Files: make(map[string][]byte),
+		OwnName: server.Name, Account: record.Account, Stream: record.Stream, Secrets: secrets,
+		Names: record.Names, Files: make(map[string][]byte),
 	}
 	var settings config.Table
 	for key, value := range p.commonSettings() {
@@ -194,6 +200,7 @@ func (h joinAnswer) install(folder state.Folder, record state.Record) error {
 	}
 	record.Flags = maps.Collect(maps.All(record.Flags))
 	record.Flags["own-name"] = h.OwnName // not in the file, so that all servers can have the same one
+	record.Names = h.Names
 	record.Server, record.Account, record.Stream = &h.Server, h.Account, h.Stream
 	return folder.Save(record)
 }

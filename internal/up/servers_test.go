@@ -60,6 +60,9 @@ func TestServerJoinsAnother(t *testing.T) {
 		archive = { folder = "/srv/recordings", retention.age = "30d", s3 = { url = "https://s3.example/live/", access_key = "id", secret_key = "hunter2" } }
 		fleet.alerts = [{ name = "team", url_file = %q }]`, elsewhere.Path("database"), elsewhere.Path("hook"))
 	check(t, first.Folder.Write(state.SettingsFile, settings))
+	check(t, first.Folder.MakeSubfolders())
+	_, interrupted, err := load(first)
+	check(t, errors.Join(err, interrupted.openDatabase(t.Context(), nil), interrupted.database.Close())) // the start ends before it saves
 	a, err := openServer(t, first)
 	check(t, err)
 	meet(t, a)
@@ -132,6 +135,14 @@ func TestServerJoinsAnother(t *testing.T) {
 	if meet(t, a, b); a.differingSettings() == nil || !strings.HasSuffix(b.differingSettings().Error(), "origin has other values for archive.retention.age") {
 		t.Errorf("with different settings: %v, and %v", a.differingSettings(), b.differingSettings())
 	}
+
+	good, err := a.folder.Read(state.ClusterKey)
+	check(t, errors.Join(err, a.folder.Write(state.ClusterKey, good[:20])))
+	meet(t, a, b)
+	if _, damaged := a.readSharedSecrets(); damaged == nil || b.prepareKeys() != nil {
+		t.Errorf("a damaged key is reported as %v, and the other server has %v", damaged, b.prepareKeys())
+	}
+	check(t, a.folder.Write(state.ClusterKey, good))
 
 	stranger := Options{Folder: state.Folder(t.TempDir()), Flags: first.Flags}
 	check(t, stranger.Folder.Write(state.SettingsFile, settings))

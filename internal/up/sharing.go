@@ -1,21 +1,25 @@
 package up
 
 import (
+	"cmp"
 	"context"
 	"encoding/json"
 	"errors"
 	"fmt"
 	"maps"
 	"reflect"
+	"strings"
 	"time"
 
 	"golang.org/x/sync/semaphore"
 
 	"github.com/moqmesh/moqmesh/internal/condition"
 	"github.com/moqmesh/moqmesh/internal/timing"
+	"github.com/moqmesh/moqmesh/internal/up/parts"
 	"github.com/moqmesh/moqmesh/internal/up/plan"
 	"github.com/moqmesh/moqmesh/internal/up/shared"
 	"github.com/moqmesh/moqmesh/internal/up/state"
+	"github.com/moqmesh/moqmesh/token"
 )
 
 // syncPeriod is how soon a server learns that another has joined, left or changed a key.
@@ -50,6 +54,9 @@ func (p *layout) openDatabase(ctx context.Context, running *layout) error {
 		p.database, p.servers.view = running.database, running.servers.view
 		return nil
 	}
+	if err := p.saveIdentity(); err != nil {
+		return err
+	}
 	store, err := shared.Open(url)
 	if err != nil {
 		return err
@@ -66,6 +73,17 @@ func (p *layout) openDatabase(ctx context.Context, running *layout) error {
 		return serverRemoved{}
 	}
 	return nil
+}
+
+// saveIdentity puts a new identity into the record before the database learns of it. Otherwise the next start would invent
+// another, and take the database for that of another fleet.
+func (p *layout) saveIdentity() error {
+	record, err := p.folder.Load()
+	if err != nil || record.Server != nil {
+		return err
+	}
+	record.Server = &p.servers.self
+	return p.folder.Save(record)
 }
 
 // serverRemoved is [ErrRemoved] in the words for a server.
@@ -91,7 +109,8 @@ func (p *layout) shareCertificates() {
 // sync exchanges this server's entry and keys with the database, and saves the result in the folder. Until a server serves,
 // the others are not given its addresses.
 func (p *layout) sync(ctx context.Context, serves bool) (shared.View, error) {
-	local := shared.Local{Fleet: p.servers.self.Fleet, Server: p.ownEntry(), Secrets: p.readSharedSecrets(), Last: p.servers.view}
+	own, _ := p.readSharedSecrets() // keepSharing reports a damaged one
+	local := shared.Local{Fleet: p.servers.self.Fleet, Server: p.ownEntry(), Secrets: own, Last: p.servers.view}
 	if !serves {
 		local.Server.Relay = ""
 	}
@@ -112,15 +131,36 @@ func (p *layout) sync(ctx context.Context, serves bool) (shared.View, error) {
 	return view, nil
 }
 
-// readSharedSecrets leaves out a file that is missing or empty, as while it is being replaced.
-func (p *layout) readSharedSecrets() map[string]string {
-	secrets := make(map[string]string)
+// readSharedSecrets returns the keys that the other servers may get. It leaves out a file that is missing or empty, as while it is
+// being replaced, and reports one with which they could not start.
+func (p *layout) readSharedSecrets() (secrets map[string]string, damaged error) {
+	secrets = make(map[string]string)
 	for _, name := range sharedSecrets {
-		if content, err := p.folder.Read(name); err == nil && content != "" {
+		content, err := p.folder.Read(name)
+		if err != nil || content == "" {
+			continue
+		}
+		if usableSecret(name, content) {
 			secrets[name] = content
+		} else {
+			damaged = fmt.Errorf("%s is damaged, so the other servers keep theirs", p.folder.Path(name))
 		}
 	}
-	return secrets
+	return secrets, damaged
+}
+
+func usableSecret(name, content string) bool {
+	switch name {
+	case state.ClusterKey:
+		key, err := token.ParseKey([]byte(content))
+		if err == nil {
+			_, err = parts.ClusterToken(key, "test", time.Time{}, 0)
+		}
+		return err == nil
+	case state.OperatorKey:
+		return strings.Contains(content, "ok_")
+	}
+	return true
 }
 
 func (p *layout) saveView(view shared.View) error {
@@ -150,7 +190,8 @@ func (m *machine) keepSharing(ctx context.Context) {
 		}
 		if err == nil {
 			failures = 0
-			m.conditions.Note(condition.ServersOutOfStep, "", m.current().differingSettings())
+			_, damaged := p.readSharedSecrets()
+			m.conditions.Note(condition.ServersOutOfStep, "", cmp.Or(damaged, m.current().differingSettings()))
 			continue
 		}
 		failures++

@@ -183,7 +183,7 @@ func testForeign(t *testing.T, s *Store) {
 	b := join(t, s, "b.example", "b")
 	_, err := s.db.ExecContext(t.Context(), "DROP TABLE moqmesh_up")
 	must(t, err)
-	must(t, b.sync(t))
+	expectServing(t, b, "origin in main, b in b") // although the first may be lost
 	expectServing(t, a, "origin in main, b in b")
 
 	must(t, s.Put(t.Context(), formatEntry, []byte("2")))

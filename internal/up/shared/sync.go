@@ -34,7 +34,7 @@ func (s *Store) Sync(ctx context.Context, local Local) (v View, secrets map[stri
 	if err != nil {
 		return v, nil, err
 	}
-	if err := s.claim(ctx, entries, local.Fleet); err != nil {
+	if err := s.claim(ctx, entries, local); err != nil {
 		return v, nil, err
 	}
 	if err := s.register(ctx, entries, local.Server); err != nil {
@@ -57,9 +57,16 @@ func (s *Store) Sync(ctx context.Context, local Local) (v View, secrets map[stri
 	return v, secrets, err
 }
 
-// claim makes sure that the database is that of a fleet.
-func (s *Store) claim(ctx context.Context, entries snapshot, fleet string) error {
+// claim makes sure that the database is that of a server's fleet. One without the table, as after a restore, gets the servers back
+// that this one knew: the recordings of those that are gone can only be found through their entries.
+func (s *Store) claim(ctx context.Context, entries snapshot, local Local) error {
+	fleet := local.Fleet
 	if entries[fleetEntry] == "" {
+		for _, server := range local.Last.Servers {
+			if err := s.save(ctx, entries, serverPrefix+server.ID, server); err != nil {
+				return err
+			}
+		}
 		if err := s.Put(ctx, formatEntry, []byte(strconv.Itoa(Format))); err != nil {
 			return err
 		}
