@@ -96,18 +96,25 @@ func (m *machine) shareCertificate() error {
 	return nil
 }
 
+// checkCertificateNames reports a name in public addresses that the operator's own certificate lacks.
+func (p *layout) checkCertificateNames() error {
+	for _, name := range []string{p.OwnName, p.Name} {
+		if p.Cert != "" && name != "" && p.certificateFor(name) == nil {
+			return fmt.Errorf("tls.cert: the certificate is valid for %v, not %s", p.certs.Store.Names(), name)
+		}
+	}
+	return nil
+}
+
 func (m *machine) firstCertificate() (string, error) {
-	if m.Cert != "" && m.OwnName != "" && m.certificateFor(m.OwnName) == nil {
-		return "", fmt.Errorf("tls.cert: the certificate is valid for %v, not %s", m.certs.Store.Names(), m.OwnName)
+	if err := m.checkCertificateNames(); err != nil {
+		return "", err
 	}
 	if cert := m.certificateFor(m.Name); cert != nil {
 		return encodePair(cert)
 	}
 	if cert := m.certificateFor(m.host()); cert != nil {
 		return encodePair(cert)
-	}
-	if m.Cert != "" {
-		return "", fmt.Errorf("tls.cert: the certificate is valid for %v, not %s", m.certs.Store.Names(), m.Name)
 	}
 	cert, key, err := certs.SelfSigned([]string{m.Name}, time.Now())
 	return string(cert) + string(key), err

@@ -41,6 +41,9 @@ func (m *machine) complete(ctx context.Context, p, running *layout) error {
 	}
 	p.chooseInterimName()
 	p.awaitOwnCertificate()
+	if err := p.checkCertificateNames(); err != nil {
+		return err
+	}
 	if _, err := m.folder.Ensure(state.AdminKey, parts.NewKey("")); err != nil || p.member != nil {
 		return err
 	}
