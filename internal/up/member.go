@@ -42,10 +42,7 @@ func (m *machine) chooseRole(p *layout) error {
 	o, known := m.options, m.record.Member
 	switch {
 	case o.API == "" && known == nil:
-		if m.record.Stream.ID != "" && !m.folder.Has(state.Store) && !p.usesPostgres() {
-			return fmt.Errorf("%s is missing: restore it from a backup, or move the whole folder away to start afresh", m.folder.Path(state.Store))
-		}
-		return nil
+		return p.checkStoreIsKept(m.record)
 	case m.folder.HoldsServer():
 		return fmt.Errorf("%s holds a server: to run a member beside it, give that its own --state and --port", m.folder)
 	case o.Ticket == "" && known != nil && known.Removed:

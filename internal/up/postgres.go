@@ -2,11 +2,14 @@ package up
 
 import (
 	"errors"
+	"fmt"
+	"maps"
 	"strings"
 
 	controlconf "github.com/moqmesh/moqmesh/control/conf"
 	"github.com/moqmesh/moqmesh/internal/config"
 	"github.com/moqmesh/moqmesh/internal/text"
+	"github.com/moqmesh/moqmesh/internal/up/state"
 )
 
 var errNotPostgres = errors.New("want a postgres:// URL; an SQLite store is always control.db in the state folder")
@@ -45,4 +48,30 @@ func (s Settings) checkStore() (found config.Problems) {
 	_, err := s.postgresURL()
 	found.Add(key, err)
 	return found
+}
+
+// lacksStore reports whether the API would have to create an empty SQLite store.
+func (p *layout) lacksStore() bool { return !p.usesPostgres() && !p.folder.Has(state.Store) }
+
+// checkStoreIsKept refuses a layout with which a server that has accounts would lose them.
+func (p *layout) checkStoreIsKept(record state.Record) error {
+	if record.Stream.ID == "" || !p.lacksStore() {
+		return nil
+	}
+	return fmt.Errorf("%s is missing: restore it from a backup, or move the whole folder away to start afresh. "+
+		"If the store is in PostgreSQL, name that in control.store_file", p.folder.Path(state.Store))
+}
+
+// withStoreOf returns a copy of a layout that has the PostgreSQL database of another.
+func (p *layout) withStoreOf(other *layout) *layout {
+	mixed := *p
+	mixed.database, mixed.servers.view = other.database, other.servers.view
+	mixed.Control = make(config.Table)
+	maps.Copy(mixed.Control, p.Control)
+	for _, key := range []string{"store", "store_file"} {
+		if value := other.Control.Get(key); value != nil {
+			mixed.Control[key] = value
+		}
+	}
+	return &mixed
 }

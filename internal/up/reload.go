@@ -144,6 +144,9 @@ func (m *machine) nextLayout(ctx context.Context, flags map[string]string) (stat
 	if err != nil {
 		return record, nil, err
 	}
+	if err := next.checkStoreIsKept(record); err != nil {
+		return record, nil, err
+	}
 	running := m.current()
 	next.member, record.Member = running.member, running.member
 	return record, next, m.complete(ctx, next, running)
@@ -152,6 +155,10 @@ func (m *machine) nextLayout(ctx context.Context, flags map[string]string) (stat
 func (m *machine) rollBack(ctx context.Context, to *layout, cause error) error {
 	if ctx.Err() != nil {
 		return context.Cause(ctx)
+	}
+	if failed := m.current(); failed.database != nil && to.lacksStore() { // the API has moved it, which cannot be undone
+		to = to.withStoreOf(failed)
+		cause = fmt.Errorf("%w\nThe store has moved to PostgreSQL and stays there, so keep its setting", cause)
 	}
 	if _, err := m.switchTo(ctx, to); err != nil {
 		return fmt.Errorf("%w\nThe earlier settings are in force again, but do not work either: %w", cause, err)

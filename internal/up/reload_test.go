@@ -33,3 +33,10 @@ func TestReloadRefusesNamesThatTheCertificateLacks(t *testing.T) {
 		wantError(t, err, "not b.example")
 	}
 }
+
+func TestReloadDoesNotBeginAnEmptyStore(t *testing.T) {
+	m := serverWith(t, "[control]\nstore = 'postgres://127.0.0.1:1/moqmesh'")
+	check(t, m.folder.Write(state.SettingsFile, ""))
+	_, _, err := m.nextLayout(t.Context(), nil)
+	wantError(t, err, "control.store_file")
+}

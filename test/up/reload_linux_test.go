@@ -13,6 +13,7 @@ import (
 	"testing"
 
 	"github.com/moqmesh/moqmesh/internal/test/golden"
+	"github.com/moqmesh/moqmesh/internal/test/testpostgres"
 	"github.com/moqmesh/moqmesh/internal/test/testproc"
 	"github.com/moqmesh/moqmesh/internal/up"
 )
@@ -65,6 +66,17 @@ func (m *upMachine) reload(t *testing.T, settings string, want []string, flags .
 	return changes
 }
 
+// busyAddress returns a TCP address that is in use until the test ends.
+func busyAddress(t *testing.T) string {
+	t.Helper()
+	taken, err := net.Listen("tcp", "127.0.0.1:0")
+	if err != nil {
+		t.Fatal(err)
+	}
+	t.Cleanup(func() { _ = taken.Close() })
+	return taken.Addr().String()
+}
+
 func TestReloadDisturbsOnlyThePartsConcerned(t *testing.T) {
 	t.Parallel()
 	m := newUpMachine(t)
@@ -83,17 +95,13 @@ func TestReloadDisturbsOnlyThePartsConcerned(t *testing.T) {
 	before := m.pids()
 	m.writeSettings(t, settings+"lingre = '2h'\n")
 	m.fails(t, 1, "up.toml:7:1: archive.lingre", "up", "--reload")
-	taken, err := net.Listen("tcp", "127.0.0.1:0")
-	if err != nil {
-		t.Fatal(err)
-	}
-	t.Cleanup(func() { _ = taken.Close() })
+	taken := busyAddress(t)
 	m.writeSettings(t, settings)
-	m.fails(t, 1, "(RTMP) is in use", "up", "--reload", "--rtmp-port="+strings.TrimPrefix(taken.Addr().String(), "127.0.0.1:"))
+	m.fails(t, 1, "(RTMP) is in use", "up", "--reload", "--rtmp-port="+strings.TrimPrefix(taken, "127.0.0.1:"))
 	if got := m.replacedSince(before); got != nil {
 		t.Errorf("wrong settings have restarted %v", got)
 	}
-	m.writeSettings(t, settings+"internal.listen = '"+taken.Addr().String()+"'\n")
+	m.writeSettings(t, settings+"internal.listen = '"+taken+"'\n")
 	m.fails(t, 1, "address already in use\nThe earlier settings are in force again.", "up", "--reload")
 	m.awaitHealthy(t)
 
@@ -115,4 +123,18 @@ func TestReloadDisturbsOnlyThePartsConcerned(t *testing.T) {
 	}
 	m.stream(t)
 	testproc.Run(t, "at the new port", m.watchAt(t, m.Relay, "--count", "10"))
+}
+
+func TestFailedReloadKeepsAMovedStore(t *testing.T) {
+	t.Parallel()
+	m, postgres := newUpMachine(t), testpostgres.Start(t)
+	m.start(t, append([]string{"up"}, m.ports...)...)
+	m.writeSettings(t, "control.store = '"+postgres.Database()+"'\narchive.internal.listen = '"+busyAddress(t)+"'\n")
+	m.fails(t, 1, "stays there, so keep its setting\nThe earlier settings are in force again.", "up", "--reload")
+	m.writeSettings(t, "")
+	m.fails(t, 1, "control.store_file\nThe service goes on unchanged", "up", "--reload")
+	if _, _, err := m.api(m.OperatorKey).Fleet(t.Context()); err != nil {
+		t.Error(err)
+	}
+	m.awaitHealthy(t)
 }
