@@ -144,6 +144,9 @@ func (m *machine) run(ctx context.Context) error {
 	defer m.fail(nil)
 	defer m.front.close() // viewers use the front while the parts drain
 	if err := m.startFront(ctx); err != nil {
+		if m.inherited != nil && ctx.Err() == nil {
+			return m.inherited.handBack(err)
+		}
 		return err
 	}
 	m.runner = parts.Runner{
@@ -173,7 +176,6 @@ func (m *machine) run(ctx context.Context) error {
 func (m *machine) part(name string) parts.Part {
 	p := m.current()
 	layers := p.layers()[name]
-	settings := layers.Merged()
 	_, content, _ := layers.File(name) // valid settings always encode
 	part := parts.Part{
 		Name: "moqmesh-" + name, File: name, Program: "moqmesh-" + name, Config: strings.TrimSpace(string(content)),
@@ -181,7 +183,7 @@ func (m *machine) part(name string) parts.Part {
 		Ready: func(context.Context) bool { return true },
 		Drain: drainTimeout(name, content),
 	}
-	if addr, _ := settings.Get("internal.listen").(string); addr != "" {
+	if addr := monitoringAddress(layers); addr != "" {
 		part.Alive = launch.Serves("http://" + addr + "/health")
 		part.Ready = part.Alive
 		if slices.Contains([]string{plan.ArchivePart, plan.HLSPart, plan.IngestPart}, name) {
@@ -198,6 +200,12 @@ func (m *machine) part(name string) parts.Part {
 		part.Ready = launch.FileExists(m.folder.Path(state.ScopeFile(plan.RelayPart)))
 	}
 	return part
+}
+
+// monitoringAddress returns where a part is asked for its health; "" = nowhere.
+func monitoringAddress(layers plan.Layers) string {
+	address, _ := layers.Merged().Get("internal.listen").(string)
+	return address
 }
 
 // require starts a part that the following ones need, and waits for as long as it takes.

@@ -13,6 +13,7 @@ import (
 	"slices"
 	"time"
 
+	"github.com/moqmesh/moqmesh/internal/condition"
 	"github.com/moqmesh/moqmesh/internal/up/parts"
 	"github.com/moqmesh/moqmesh/internal/up/plan"
 )
@@ -66,6 +67,15 @@ func (m *machine) upgrade(ctx context.Context, r request, conn *net.UnixConn) er
 		defer cancel()
 		err = try(trial, r.Program, "up", "--dry-run", "--state", string(m.folder), "--bin", r.Bin)
 	}
+	if err == nil && !m.canHandOver(next) { // only a reload can go back to settings that work
+		_, err = m.reconfigure(ctx, nil)
+		m.conditions.Note(condition.SettingsRefused, "", firstLine(err))
+		if err != nil {
+			m.say("Not upgraded: %v", err)
+			return err
+		}
+		next = m.current()
+	}
 	if err == nil {
 		m.say("Changing to %s.", r.Program)
 		m.front.halt()
@@ -76,6 +86,18 @@ func (m *machine) upgrade(ctx context.Context, r request, conn *net.UnixConn) er
 	}
 	m.say("Not upgraded: %v", err)
 	return fmt.Errorf("%w\nThe service goes on unchanged", err)
+}
+
+// canHandOver reports whether the new program can take over with a layout. Its front has to start, which is only known of the
+// running one's settings, and it has to find the inherited parts at the addresses where it asks for their health.
+func (m *machine) canHandOver(next *layout) bool {
+	running := m.current().layers()
+	for part, layers := range next.layers() {
+		if old, runs := running[part]; runs && monitoringAddress(old) != monitoringAddress(layers) {
+			return false
+		}
+	}
+	return m.front.fits(next)
 }
 
 // earlierPart is what a part ran with before an upgrade.

@@ -170,6 +170,19 @@ func TestFailedUpgradeLeavesTheServiceRunning(t *testing.T) {
 	testproc.Terminate(t, m.Process)
 }
 
+func TestUpgradeWithChangedAddresses(t *testing.T) {
+	t.Parallel()
+	m := newUpMachine(t)
+	m.start(t, append([]string{"up"}, m.ports...)...)
+	for _, key := range []string{"front.internal.listen", "hls.internal.listen"} {
+		m.writeSettings(t, key+" = '"+busyAddress(t)+"'\n")
+		m.fails(t, 1, "The earlier settings are in force again.", "up", "--upgrade")
+	}
+	m.writeSettings(t, "relay.internal.listen = '127.0.0.1:"+testproc.FreePort(t)+"'\n")
+	m.change(t, "--upgrade")
+	m.awaitHealthy(t)
+}
+
 // awaitOneRecording waits until the runs of the show are one timeline.
 func (m *upMachine) awaitOneRecording(t *testing.T, runs int) {
 	t.Helper()
