@@ -99,6 +99,6 @@ func (m *machine) serveFront(ctx context.Context, handler http.Handler, kept *ke
 		ports.Close()
 		return err
 	}
-	return ports.Run(ctx, m.certs.Run, m.followCertificate, m.endInterim, expiry.Watch{List: m.certs.Credentials, Log: m.log}.Run,
+	return ports.Run(ctx, m.certs.Run, m.followCertificate, expiry.Watch{List: m.certs.Credentials, Log: m.log}.Run,
 		func(ctx context.Context) error { return m.keepReporting(ctx, &limit.shortages) })
 }

@@ -43,17 +43,22 @@ func (p *layout) own() Settings {
 	return s
 }
 
-// endInterim puts a name into public addresses as soon as it has a certificate. It returns when ctx ends.
-func (m *machine) endInterim(ctx context.Context) error {
-	if m.interimName != "" {
-		m.say("Addresses keep the name %s until %s has a certificate.", m.interimName, m.Name)
-	}
+// endInterim puts a name into public addresses as soon as it has a certificate. It returns when ctx ends. It must not be a task of
+// the front, since it waits for changes, and those may wait for the front to stop.
+func (m *machine) endInterim(ctx context.Context) {
+	announced := "" // the name that was last said to lack a certificate
 	for range timing.Ticks(ctx, sharePeriod) {
 		p := m.current()
 		name := p.Name
-		if p.ownNameWaits && m.certificateFor(p.OwnName) != nil {
+		if p.interimName == "" {
+			announced = ""
+		} else if announced != name {
+			announced = name
+			m.say("Addresses keep the name %s until %s has a certificate.", p.interimName, name)
+		}
+		if p.ownNameWaits && p.certificateFor(p.OwnName) != nil {
 			name = p.OwnName
-		} else if p.interimName == "" || m.certificateFor(name) == nil {
+		} else if p.interimName == "" || p.certificateFor(name) == nil {
 			continue
 		}
 		changes, err := m.changeLayout(ctx, func(p *layout) error {
@@ -69,7 +74,6 @@ func (m *machine) endInterim(ctx context.Context) error {
 			_ = timing.Sleep(ctx, lastRestart) // the loop ends with ctx
 		}
 	}
-	return context.Cause(ctx)
 }
 
 // changeLayout applies an edited copy of the current layout. Unlike a reload it does not read the settings again.

@@ -164,6 +164,7 @@ func (m *machine) run(ctx context.Context) error {
 	background.Go(func() { m.serveRequests(ctx) })
 	background.Go(func() { m.reloadOnHangups(ctx) })
 	background.Go(func() { m.feedWatchdog(ctx) })
+	background.Go(func() { m.endInterim(ctx) })
 	notify.Tell(notify.Ready) // a certificate may take longer than systemd waits
 	defer func() { notify.Tell(notify.StoppingWithin(m.runner.StopTimeout())) }()
 	if m.member != nil {
