@@ -53,10 +53,11 @@ type Service struct {
 // Run runs the program until ctx ends, then interrupts it, waits and returns nil. That it
 // cannot be started, or ends for good by itself, is an error that names it.
 func (s Service) Run(ctx context.Context) error {
+	child := s.Adopt
 	for wait := time.Duration(0); ; {
 		began := time.Now()
-		killed, err := s.once(ctx)
-		s.Adopt = nil
+		killed, err := s.once(ctx, child)
+		child = nil
 		if err == nil {
 			return nil
 		}
@@ -81,11 +82,11 @@ func (s Service) Run(ctx context.Context) error {
 }
 
 // once runs the program until it exits, which is an error, or ctx ends. killed reports that a signal ended it.
-func (s Service) once(ctx context.Context) (killed bool, err error) {
-	if ctx.Err() != nil && s.Adopt == nil {
+func (s Service) once(ctx context.Context, child *Child) (killed bool, err error) {
+	if ctx.Err() != nil && child == nil {
 		return false, nil
 	}
-	p, err := s.begin(s.Adopt)
+	p, err := s.begin(child)
 	if err != nil {
 		return false, err
 	}

@@ -50,7 +50,7 @@ func (m *Manager) UseChannels() (failed error) {
 			failed = errors.Join(failed, fmt.Errorf("alerts: %w", err))
 			m.conditions.Raise(condition.ChannelUnusable, c.Name, err.Error())
 			if state.unusable[c.Name] != err.Error() {
-				m.log.Warn("a channel for alerts cannot be used", "channel", c.Name, "err", err)
+				m.log.Warn("a channel for alerts cannot be used", "err", err)
 			}
 		}
 		if _, known := state.inUse[c.Name]; !known || len(state.unusable) == 0 { // not at each retry
