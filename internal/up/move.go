@@ -33,7 +33,8 @@ type mover struct {
 // Move moves the data of the server in a folder, which may be running. It returns sentences about what it has done, also with an error.
 func Move(ctx context.Context, o Options, to Destination) (done []string, err error) {
 	m := &mover{Destination: to, options: o}
-	if m.record, m.before, err = load(o); err != nil {
+	m.record, m.before, err = load(o)
+	if err != nil {
 		return nil, err
 	}
 	if m.record.Stream.ID == "" {
@@ -153,7 +154,8 @@ var anyRow = regexp.MustCompile(`(?m)^\{"table":"(signing_keys|accounts)"`)
 func (f *rowFinder) Write(b []byte) (int, error) {
 	const enough = 1 << 20
 	f.head = append(f.head, b...)
-	if f.found = anyRow.Match(f.head); f.found || len(f.head) > enough {
+	f.found = anyRow.Match(f.head)
+	if f.found || len(f.head) > enough {
 		return 0, io.ErrClosedPipe
 	}
 	return len(b), nil

@@ -37,7 +37,7 @@ func upgradeServices(t *testing.T, released string) {
 func servicesFollow(f *testfleet.Fleet, scope string) error {
 	for _, file := range []string{f.Archive.ScopeFile(), f.HLS.ScopeFile()} {
 		if content, err := os.ReadFile(file); !strings.Contains(string(content), scope) {
-			return fmt.Errorf("%s lacks the new account: %v", file, err)
+			return fmt.Errorf("%s lacks the new account: %w", file, err)
 		}
 	}
 	var list struct{ Services []fleet.ListedService }

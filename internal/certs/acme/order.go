@@ -123,7 +123,8 @@ func (m *Manager) place(ctx context.Context, c *acmez.Client, a acme.Account, h 
 	if err != nil {
 		return nil, err
 	}
-	if params.Profile, err = m.profile(ctx, c, h.name); err != nil {
+	params.Profile, err = m.profile(ctx, c, h.name)
+	if err != nil {
 		return nil, err
 	}
 	if old := h.replaces(); old != nil {

@@ -54,7 +54,8 @@ func (l *backupLine) Parse(args []string) (err error) {
 	var folders folderFlags
 	folders.add(f)
 	f.BoolVar(&l.options.Recordings, "recordings", false, "include the recordings")
-	if l.file, err = parseFile(f, args); err != nil {
+	l.file, err = parseFile(f, args)
+	if err != nil {
 		return err
 	}
 	l.options.Folder, l.options.Bin, err = folders.find()
@@ -120,10 +121,12 @@ func (l *restoreLine) Parse(args []string) (err error) {
 		l.options.ArchiveFolder, err = filepath.Abs(dir)
 		return err
 	})
-	if l.file, err = parseFile(f, args); err != nil {
+	l.file, err = parseFile(f, args)
+	if err != nil {
 		return err
 	}
-	if l.options.Postgres, err = readPostgres(f, database); err != nil {
+	l.options.Postgres, err = readPostgres(f, database)
+	if err != nil {
 		return err
 	}
 	l.options.Folder, l.options.Bin, err = folders.find()

@@ -41,11 +41,13 @@ func (l *moveLine) Parse(args []string) (err error) {
 	if _, err := f.ParseArgs(args, 0); err != nil {
 		return err
 	}
-	if l.to.Postgres, err = readPostgres(f, database); err != nil {
+	l.to.Postgres, err = readPostgres(f, database)
+	if err != nil {
 		return err
 	}
 	if bucket.AccessKey != "" {
-		if bucket.SecretKey, err = secret.read(f); err != nil {
+		bucket.SecretKey, err = secret.read(f)
+		if err != nil {
 			return err
 		}
 	}

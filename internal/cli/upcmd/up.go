@@ -81,7 +81,8 @@ func (c *command) parse(args []string) (string, error) {
 	if err != nil {
 		return "", err
 	}
-	if c.options.Folder, c.options.Bin, err = c.folders.find(); err != nil {
+	c.options.Folder, c.options.Bin, err = c.folders.find()
+	if err != nil {
 		return "", err
 	}
 	c.options.Program, err = os.Executable()

@@ -47,12 +47,14 @@ func Restore(ctx context.Context, o RestoreOptions, from io.Reader) (Result, err
 		return Result{}, fmt.Errorf("a service is running with %s: stop it, as with 'systemctl stop moqmesh-up', and move the folder away; or name another with --state", o.Folder)
 	}
 	r := &restoration{Result: Result{Manifest: in.Manifest}, options: o, in: in}
-	if r.folder, err = openTarget(string(o.Folder), "run", "logs", state.Restoring); err != nil {
+	r.folder, err = openTarget(string(o.Folder), "run", "logs", state.Restoring)
+	if err != nil {
 		return Result{}, err
 	}
 	defer r.folder.close()
 	if o.ArchiveFolder != "" {
-		if r.archive, err = openTarget(o.ArchiveFolder); err != nil {
+		r.archive, err = openTarget(o.ArchiveFolder)
+		if err != nil {
 			return Result{}, err
 		}
 		defer r.archive.close()

@@ -39,7 +39,8 @@ func (f Folder) Lock(ctx context.Context, waiting func()) (l Lock, err error) {
 	if err := f.MakeSubfolders(); err != nil {
 		return l, err
 	}
-	if l.Owner, err = f.lock(ctx, ownerLock, ownerTimeout, func() {}); errors.Is(err, fsutil.ErrLocked) {
+	l.Owner, err = f.lock(ctx, ownerLock, ownerTimeout, func() {})
+	if errors.Is(err, fsutil.ErrLocked) {
 		return l, running
 	} else if err != nil {
 		return l, err
