@@ -19,6 +19,7 @@ import (
 
 	"github.com/moqmesh/moqmesh/internal/config"
 	"github.com/moqmesh/moqmesh/internal/controlapi"
+	"github.com/moqmesh/moqmesh/internal/up/plan"
 	"github.com/moqmesh/moqmesh/internal/up/shared"
 	"github.com/moqmesh/moqmesh/internal/up/state"
 )
@@ -30,7 +31,8 @@ const (
 	// maxJoinCalls bounds the queries that callers without a ticket can cause at a time.
 	maxJoinCalls  = 2
 	maxJoinAnswer = 16 << 20
-	// copiedFiles is the folder in which a server that has joined keeps the files that the first one's settings name.
+	// copiedFiles is the folder in which a server that has joined keeps the files that the first one's settings name
+	// outside of its state folder.
 	copiedFiles = "secrets/copied"
 )
 
@@ -43,7 +45,8 @@ type joinCall struct {
 // joinAnswer is what a running server gives to one that joins it.
 type joinAnswer struct {
 	Server   state.Server      `json:"server"`
-	OwnName  string            `json:"own_name"`
+	Folder   string            `json:"folder"` // the state folder there
+	Flags    map[string]string `json:"flags"`
 	Names    []string          `json:"names"` // the common name and the earlier ones
 	Account  state.Credential  `json:"account"`
 	Stream   state.Credential  `json:"stream"`
@@ -108,12 +111,15 @@ func (p *layout) admitServer(ctx context.Context, call joinCall) (joinAnswer, er
 		return joinAnswer{}, err
 	}
 	h := joinAnswer{
-		Server:  state.Server{ID: server.ID, Region: server.Region, Joined: server.Joined, Fleet: p.servers.self.Fleet, Machine: call.Machine},
-		OwnName: server.Name, Account: record.Account, Stream: record.Stream, Secrets: secrets,
+		Server: state.Server{ID: server.ID, Region: server.Region, Joined: server.Joined, Fleet: p.servers.self.Fleet, Machine: call.Machine},
+		Folder: string(p.folder), Account: record.Account, Stream: record.Stream, Secrets: secrets,
 		Names: record.Names, Files: make(map[string][]byte),
 	}
 	var settings config.Table
-	for key, value := range p.commonSettings() {
+	values := p.commonSettings()
+	h.Flags = takeFlags(values, record.Flags)
+	h.Flags["own-name"] = server.Name
+	for key, value := range values {
 		settings = settings.With(key, value)
 	}
 	mapPaths(map[string]any(settings), func(path string) string {
@@ -125,6 +131,19 @@ func (p *layout) admitServer(ctx context.Context, call joinCall) (joinAnswer, er
 	doc, err := toml.Marshal(map[string]any(settings))
 	h.Settings = string(doc)
 	return h, err
+}
+
+// takeFlags removes from the settings those that this server has as flags, and returns them as such. Its up.toml lacks them, and
+// has to work on the other server too. Paths stay, since they change with the copies.
+func takeFlags(values plan.Values, remembered map[string]string) map[string]string {
+	flags := make(map[string]string)
+	for _, key := range Schema.Keys() {
+		if value, common := values[key.Name]; common && remembered[key.Flag] != "" && !filepath.IsAbs(remembered[key.Flag]) {
+			flags[key.Flag] = fmt.Sprint(value)
+			delete(values, key.Name)
+		}
+	}
+	return flags
 }
 
 // JoinServers exchanges a ticket for the settings and keys of the running servers, and returns the options for an ordinary start.
@@ -199,7 +218,7 @@ func (h joinAnswer) install(folder state.Folder, record state.Record) error {
 		}
 	}
 	record.Flags = maps.Collect(maps.All(record.Flags))
-	record.Flags["own-name"] = h.OwnName // not in the file, so that all servers can have the same one
+	maps.Copy(record.Flags, h.Flags)
 	record.Names = h.Names
 	record.Server, record.Account, record.Stream = &h.Server, h.Account, h.Stream
 	return folder.Save(record)
@@ -207,12 +226,15 @@ func (h joinAnswer) install(folder state.Folder, record state.Record) error {
 
 // installSettings writes the settings file, and copies of the files that it names.
 func (h joinAnswer) installSettings(folder state.Folder) error {
-	if err := os.MkdirAll(folder.Path(copiedFiles), 0o700); err != nil {
-		return err
-	}
 	copies := make(map[string]string)
 	for i, path := range slices.Sorted(maps.Keys(h.Files)) {
 		name := fmt.Sprintf("%s/%d-%s", copiedFiles, i+1, filepath.Base(path))
+		if inFolder, err := filepath.Rel(h.Folder, path); err == nil && filepath.IsLocal(inFolder) { // as in the other's up.toml
+			name = inFolder
+		}
+		if err := os.MkdirAll(filepath.Dir(folder.Path(name)), 0o700); err != nil {
+			return err
+		}
 		if err := os.WriteFile(folder.Path(name), h.Files[path], 0o600); err != nil {
 			return err
 		}

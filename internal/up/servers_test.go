@@ -130,6 +130,14 @@ func TestServerJoinsAnother(t *testing.T) {
 		t.Errorf("the channel's file is %s, with %q", channels[0].File, copied)
 	}
 
+	check(t, second.Folder.Write(state.SettingsFile, settings)) // the first one's file has no name and no port
+	_, reloaded, err := load(Options{Folder: second.Folder})
+	check(t, errors.Join(err, reloaded.openDatabase(t.Context(), b), reloaded.differingSettings()))
+	reloaded.OwnName = a.OwnName
+	if err := reloaded.openDatabase(t.Context(), b); err == nil {
+		t.Error("a server has taken the name of the other")
+	}
+
 	check(t, errors.Join(a.differingSettings(), b.differingSettings()))
 	b.Archive = b.Archive.With("retention.age", "1d")
 	if meet(t, a, b); a.differingSettings() == nil || !strings.HasSuffix(b.differingSettings().Error(), "origin has other values for archive.retention.age") {

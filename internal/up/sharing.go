@@ -52,7 +52,7 @@ func (p *layout) openDatabase(ctx context.Context, running *layout) error {
 	}
 	if running != nil && running.database != nil && running.database.url == url {
 		p.database, p.servers.view = running.database, running.servers.view
-		return nil
+		return p.checkOwnName()
 	}
 	if err := p.saveIdentity(); err != nil {
 		return err
@@ -71,6 +71,19 @@ func (p *layout) openDatabase(ctx context.Context, running *layout) error {
 		return err
 	case p.servers.view.Removed:
 		return serverRemoved{}
+	}
+	return nil
+}
+
+// checkOwnName refuses the name of another server.
+func (p *layout) checkOwnName() error {
+	for _, other := range p.otherServers() {
+		if other.Name == p.OwnName {
+			return fmt.Errorf("own_name: %s is the name of the server %s: want one that leads to this machine alone", other.Name, other.ID)
+		}
+		if p.OwnName == "" {
+			return fmt.Errorf("own_name is missing: beside the server %s, this one needs a name of its own", other.ID)
+		}
 	}
 	return nil
 }
