@@ -59,16 +59,19 @@ func (s *topology) standIn() string {
 	return ""
 }
 
-// meshed reports whether any relay dials more than its upstream. Those of earlier releases do not.
+// meshed reports whether any relay dials more than its upstream, which those of earlier releases do not, or none that runs
+// has more to dial.
 func (s *topology) meshed() bool {
+	needed := false
 	for _, n := range s.nodes {
 		for _, p := range s.others(n) {
 			if _, dials := n.reports(p.URL, false); dials {
 				return true
 			}
+			needed = needed || !n.lost
 		}
 	}
-	return false
+	return !needed
 }
 
 // linked reports whether a node has the link that it dials to another, as far as is known. A relay whose agent is silent
