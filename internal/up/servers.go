@@ -99,9 +99,9 @@ func (p *layout) connectServers(all map[string]plan.Layers) {
 		}
 	}
 
-	apis, origins := []string{p.apiURL()}, p.shared().Origins
+	apis := []string{p.apiURL()}
 	for _, other := range p.otherServers() {
-		apis, origins = append(apis, other.API), append(origins, other.Relay)
+		apis = append(apis, other.API)
 	}
 	all[plan.MeterPart].Defaults["api.url"] = apis
 
@@ -115,8 +115,10 @@ func (p *layout) connectServers(all map[string]plan.Layers) {
 	if prefix := p.archivePrefix(); prefix != "" && p.serverID() != shared.FirstID {
 		archive["s3.url"] = prefix
 	}
+	// The archive keeps to its own relay. A session of its own with a lost server's relay would keep that one's claims
+	// for up to 30 s, which is all that publishers can send again.
 	if prefixes != nil && p.archivePrefix() != "" {
-		archive["s3.twins"], archive["connect.urls"] = prefixes, origins
+		archive["s3.twins"] = prefixes
 	}
 }
 

@@ -40,7 +40,7 @@ func TestEitherServerCanBeLost(t *testing.T) {
 	viewers := s.startViewers()
 	for _, turn := range [][2]*twinHost{{s.a, s.b}, {s.b, s.a}} {
 		lost, left := turn[0], turn[1]
-		s.awaitRecorded(left, time.Since(began)-lossAllowance)
+		s.awaitClip(left, s.awaitRecorded(left, 0).Length()-2*time.Second) // what is listed has reached the bucket
 		s.resolveTo(lost, left)
 		lost.cut()
 		cutAt := time.Now()
@@ -57,7 +57,7 @@ func TestEitherServerCanBeLost(t *testing.T) {
 		s.awaitLoss(lost, left)
 		s.resolveTo(left) // as the manual's check by the DNS provider does; Chromium waits for minutes for a silent address
 		t.Run("new browser", func(t *testing.T) { s.openWatchPage(t)() })
-		s.awaitRecorded(left, cutAt.Sub(began)+lossAllowance) // which only its own archive can have recorded
+		s.awaitRecorded(left, cutAt.Sub(began)+chunkLength) // which only its own archive can have recorded
 		lost.mend()
 		s.awaitWhole()
 	}
@@ -70,9 +70,12 @@ func TestEitherServerCanBeLost(t *testing.T) {
 	s.expectOneRecording(s.b, show)
 }
 
-// lossAllowance is how much of the show may be missing from its recording. No machine is lost for good, so this is only the time that
-// three encoders take to start and connect.
-const lossAllowance = 10 * time.Second
+// chunkLength is how much of a recording an archive may have on its own disk alone.
+const chunkLength = 10 * time.Second
+
+// lossCost is how much of the show its recording may lack for each loss: a chunk, the encoder's start, and what a takeover
+// after 36 s cannot fetch from a publisher that keeps 30 s.
+const lossCost = chunkLength + 4*time.Second + 6*time.Second
 
 // timed logs the time since a moment, and judges it in the long form, which has the machine to itself. A limit of 0 is none.
 func (s *twinSite) timed(what string, since time.Time, limit time.Duration) {
@@ -219,13 +222,13 @@ func (s *twinSite) awaitRecorded(at *twinHost, length time.Duration) (v apitypes
 	return v
 }
 
-// expectOneRecording checks that a server has a show as one timeline, and as one clip without repetitions.
-func (s *twinSite) expectOneRecording(at *twinHost, show time.Duration) {
+// awaitClip waits until a server cuts a clip of the show with a length, and returns the clip's.
+func (s *twinSite) awaitClip(at *twinHost, least time.Duration) (length time.Duration) {
 	s.t.Helper()
 	const rate = 10 // frames a second
-	v := s.awaitRecorded(at, show-lossAllowance)
+	timeline := s.awaitRecorded(at, least)
 	testproc.Eventually(s.t, at.name+" has the clip of the show", func() error {
-		clip, _, err := s.api(at, s.a.AccountKey).TimelineClip(s.t.Context(), v.ID, nil)
+		clip, _, err := s.api(at, s.a.AccountKey).TimelineClip(s.t.Context(), timeline.ID, nil)
 		if err != nil {
 			return err
 		}
@@ -234,15 +237,23 @@ func (s *twinSite) expectOneRecording(at *twinHost, show time.Duration) {
 			return err
 		}
 		info, err := testmedia.Probe(s.t, file)
-		length := time.Duration(info.Packets["video"]) * time.Second / rate
-		if err == nil && (length < show-lossAllowance || length > show+time.Second) {
-			err = fmt.Errorf("the clip has %v of a show of %v", length, show)
-		}
-		if err == nil {
-			s.t.Logf("%s has %v of a show of %v, in %d runs", at.name, length, show.Round(time.Second), v.Runs)
+		length = time.Duration(info.Packets["video"]) * time.Second / rate
+		if err == nil && length < least {
+			err = fmt.Errorf("the clip has %v, want %v", length, least)
 		}
 		return err
 	})
+	return length
+}
+
+// expectOneRecording checks that a server has the whole show as one timeline, and as one clip without repetitions.
+func (s *twinSite) expectOneRecording(at *twinHost, show time.Duration) {
+	s.t.Helper()
+	length := s.awaitClip(at, show-2*lossCost)
+	s.t.Logf("%s has %v of a show of %v", at.name, length, show.Round(time.Second))
+	if length > show+time.Second {
+		s.t.Error("the clip repeats a part of the show")
+	}
 }
 
 // removeServer takes a running server out of the fleet, and checks that nothing remains of it.
