@@ -148,11 +148,11 @@ func (p *layout) relay() plan.Relay {
 	return r
 }
 
-// asksForPeers reports whether a server's relay gets its links from the API. With PostgreSQL another server may join at any time.
-// With cheapest_trees it asks although it dials none, since the API plans only for relays that ask.
+// asksForPeers reports whether a server's relay gets its links from the API. One with a name of its own may get a twin at any
+// time. With cheapest_trees it asks although it dials none, since the API plans only for relays that ask.
 func (p *layout) asksForPeers() bool {
 	trees := p.Fleet.Get("cheapest_trees")
-	return p.usesPostgres() || trees != nil && trees != false
+	return p.own().Name != p.Name || trees != nil && trees != false
 }
 
 func (p *layout) serverPeersURL(api, relayURL string) string {

@@ -14,6 +14,7 @@ import (
 	"golang.org/x/sync/semaphore"
 
 	"github.com/moqmesh/moqmesh/internal/condition"
+	"github.com/moqmesh/moqmesh/internal/text"
 	"github.com/moqmesh/moqmesh/internal/timing"
 	"github.com/moqmesh/moqmesh/internal/up/parts"
 	"github.com/moqmesh/moqmesh/internal/up/plan"
@@ -171,9 +172,24 @@ func usableSecret(name, content string) bool {
 		}
 		return err == nil
 	case state.OperatorKey:
-		return strings.Contains(content, "ok_")
+		return strings.Contains(content, "ok_") && hasWholeKeys(content)
 	}
-	return true
+	return hasWholeKeys(content)
+}
+
+// hasWholeKeys reports whether a file has keys, and no line that is too short for one. A line may be a comment.
+func hasWholeKeys(content string) (found bool) {
+	for line := range strings.Lines(content) {
+		line = text.Trim(line)
+		if line == "" || strings.HasPrefix(line, "#") {
+			continue
+		}
+		if len(line) < text.MinKey {
+			return false
+		}
+		found = true
+	}
+	return found
 }
 
 func (p *layout) saveView(view shared.View) error {
