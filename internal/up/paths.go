@@ -63,13 +63,14 @@ func (s Settings) paths() (all []namedPath) {
 	return all
 }
 
-// checkAbsolute refuses paths that would lead somewhere else under systemd than in a shell.
+// checkAbsolute refuses a folder that would be another one under systemd than in a shell, and so would begin empty. A relative
+// path of a file is accepted, as by earlier releases: where it leads nowhere, the file is reported missing.
 func (s Settings) checkAbsolute() (found config.Problems) {
 	for _, p := range s.paths() {
 		if strings.HasPrefix(p.path, "~") {
 			found.AddIf(true, p.key, "want an absolute path: only a shell expands ~")
 		} else {
-			found.AddIf(!filepath.IsAbs(p.path), p.key, "want an absolute path, which begins with /")
+			found.AddIf(p.written() && !filepath.IsAbs(p.path), p.key, "want an absolute path, which begins with /")
 		}
 	}
 	return found
@@ -89,6 +90,8 @@ func (p *layout) checkChannels() (found config.Problems) {
 	}
 	return found
 }
+
+var errRelative = errors.New("want an absolute path, since the unit starts in /")
 
 // checkAccess reports the paths that the service of a settings file cannot use, as its user and within its unit.
 func (s Settings) checkAccess(ctx context.Context, file string) (found config.Problems) {
@@ -113,7 +116,10 @@ func (s Settings) checkAccess(ctx context.Context, file string) (found config.Pr
 	}
 	for _, p := range s.paths() {
 		switch {
-		case !filepath.IsAbs(p.path): // validation has refused it
+		case !filepath.IsAbs(p.path) && isUnits && unit.InUse:
+			report(p, errRelative, "")
+		case !filepath.IsAbs(p.path):
+			report(p, errRelative, "it works only if you start the service in the right folder")
 		case p.path == exampleFolder.Path("acme"): // the default
 		case isUnits && unit.InUse:
 			report(p, asUnit(p), "")
