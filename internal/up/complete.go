@@ -116,7 +116,8 @@ func (m *machine) openCertificate(ctx context.Context, p, running *layout) (err 
 		p.certs, p.pin = running.certs, running.pin
 		return nil
 	}
-	if p.certs, err = p.tls().Open(ctx, m.log); err != nil {
+	p.certs, err = p.tls().Open(ctx, m.log)
+	if err != nil {
 		return err
 	}
 	if p.local() {
