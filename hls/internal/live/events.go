@@ -1,6 +1,7 @@
 package live
 
 import (
+	"cmp"
 	"context"
 	"slices"
 	"time"
@@ -86,8 +87,25 @@ func (st *Stream) liveEvents(t presentation.EventTrack) func(feed.EventObject) {
 func (st *Stream) dateRangesLocked() []playlist.DateRange {
 	if lead, start, ok := st.renditions.Lead(); ok {
 		st.DateEventsLocked(st.spans, start, lead.dateLocked)
+		start -= lead.Media.Target.Milliseconds() // for which playlists keep a range
+		st.inherited = slices.DeleteFunc(st.inherited, func(r playlist.DateRange) bool { return r.End < start })
 	}
-	return st.DateRangesLocked(st.spans)
+	return st.withInheritedLocked(st.DateRangesLocked(st.spans))
+}
+
+// withInheritedLocked adds the tags of the last process whose events this one has not read, or not yet.
+func (st *Stream) withInheritedLocked(own []playlist.DateRange) []playlist.DateRange {
+	if len(st.inherited) == 0 {
+		return own
+	}
+	read := make(map[string]bool)
+	for _, r := range own {
+		read[r.ID()] = true
+	}
+	st.inherited = slices.DeleteFunc(st.inherited, func(r playlist.DateRange) bool { return read[r.ID()] })
+	all := slices.Concat(st.inherited, own)
+	slices.SortStableFunc(all, func(a, b playlist.DateRange) int { return cmp.Compare(a.Date, b.Date) })
+	return all
 }
 
 // dateLocked dates the events of a run by the rendition's segments of that run, and reports whether there were any.

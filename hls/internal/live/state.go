@@ -26,7 +26,7 @@ const (
 	ended                  // the playlists never change again
 )
 
-// author is who writes the index of the current run, and so decides where segments begin.
+// author is who writes the index of the current run, and so decides where segments begin. Package resume stores its values.
 type author uint8
 
 const (
@@ -37,6 +37,7 @@ const (
 )
 
 // numberer is who has numbered the spans, and so decides the sequence numbers and timestamps after a takeover.
+// Package resume stores its values.
 type numberer uint8
 
 const (

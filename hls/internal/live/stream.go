@@ -15,6 +15,7 @@ import (
 	"golang.org/x/sync/singleflight"
 
 	"github.com/moqmesh/moqmesh/hls/internal/message"
+	"github.com/moqmesh/moqmesh/hls/internal/playlist"
 	"github.com/moqmesh/moqmesh/hls/internal/presentation"
 	"github.com/moqmesh/moqmesh/hls/internal/upstream"
 	"github.com/moqmesh/moqmesh/internal/media/hlsindex"
@@ -47,6 +48,7 @@ type Stream struct {
 	handedOver bool            // the name has passed to another stream, which must not continue the playlists
 
 	replays     map[string]time.Time // the paths at which it is recorded, and when they were last seen
+	inherited   []playlist.DateRange // were listed by the process that the stream was resumed from
 	renditions  presentation.Renditions[*rendition]
 	transcoding transcoding
 }

@@ -21,6 +21,7 @@ const idleTargets = 4
 type transcodedRendition struct {
 	*rendition
 	original *rendition
+	worker   *transcodedWorker
 	began    time.Time
 	used     time.Time
 	stop     context.CancelFunc
@@ -56,16 +57,25 @@ func (st *Stream) startTranscoded(name string) *transcodedRendition {
 	}
 	field := original.Field
 	field.Name = name
+	w := newTranscodedWorker(st.newRenditionLocked(field), original, o)
+	w.Media.Target, w.Media.PartTarget = original.Media.Target, original.Media.PartTarget
+	w.startLocked()
+	return w.transcodedRendition
+}
+
+func newTranscodedWorker(x, original *rendition, o offer) *transcodedWorker {
+	t := &transcodedRendition{rendition: x, original: original, began: time.Now(), used: time.Now()}
+	t.worker = &transcodedWorker{transcodedRendition: t, offer: o, making: presentation.Reservation{Of: x.Of}}
+	return t.worker
+}
+
+// startLocked has the rendition played.
+func (w *transcodedWorker) startLocked() {
 	ctx, stop := context.WithCancel(context.Background())
-	t := &transcodedRendition{
-		rendition: st.newRenditionLocked(field), original: original, began: time.Now(), used: time.Now(), stop: stop,
-	}
-	t.Media.Target, t.Media.PartTarget = original.Media.Target, original.Media.PartTarget
-	st.transcoding.played[name] = t
-	w := &transcodedWorker{transcodedRendition: t, offer: o, making: presentation.Reservation{Of: st.Base}}
-	st.Host.Working.Go(func() { w.work(ctx) })
-	st.Host.Working.Go(func() { t.demand(ctx) })
-	return t
+	w.stop = stop
+	w.stream.transcoding.played[w.Field.Name] = w.transcodedRendition
+	w.stream.Host.Working.Go(func() { w.work(ctx) })
+	w.stream.Host.Working.Go(func() { w.demand(ctx) })
 }
 
 // demand subscribes to each track as soon as it is offered. The segments of a new publisher are known only seconds later, and
@@ -82,6 +92,9 @@ func (t *transcodedRendition) demand(ctx context.Context) {
 		return current.Name != before.Name || current.source != before.source
 	}
 	for t.stream.Changed.Wait(ctx, &t.stream.Mu, replaced) == nil && current.Name != "" {
+		if current.source.Broadcast == nil { // it was offered to the last process
+			continue
+		}
 		if track, err := current.source.Subscribe(ctx, current.Name); err == nil { // otherwise its segments are reported as lost
 			release()
 			release = track.Close

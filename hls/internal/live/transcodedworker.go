@@ -26,7 +26,9 @@ type transcodedWorker struct {
 	sequence uint64      // of the segment that it makes
 	// decodable is the track whose frames are listed without a hole since its last key frame; "" = none is.
 	decodable string
-	making    presentation.Reservation
+	// interrupted is how far the open segment had come when this process stopped, or the last one.
+	interrupted aligned.Progress
+	making      presentation.Reservation
 }
 
 // work holds the playlist's memory until ctx ends.
@@ -97,10 +99,16 @@ func (w *transcodedWorker) extend(ctx context.Context) bool {
 	if over || ctx.Err() != nil {
 		return false
 	}
-	cutter := w.attempt(ctx)
+	cutter := w.takeInterrupted()
+	if cutter == nil {
+		cutter = w.attempt(ctx)
+	}
 	outdated := func(s aligned.Source) bool { return cutter != nil && cutter.Outdated(s.Segment) }
 	source, ok := w.awaitSource(ctx, outdated)
 	if !ok {
+		if ctx.Err() != nil && cutter != nil {
+			w.interrupted = cutter.Progress()
+		}
 		return true
 	}
 	if outdated(source) {
@@ -127,6 +135,19 @@ func (w *transcodedWorker) extend(ctx context.Context) bool {
 	}
 	w.showLocked()
 	return true
+}
+
+// takeInterrupted returns a cutter for the segment whose first parts the last process has listed; nil = there is none. Their
+// transcoder may be gone, so the segment ends as if it had stopped there.
+func (w *transcodedWorker) takeInterrupted() *aligned.Cutter {
+	so := w.interrupted
+	w.interrupted = aligned.Progress{}
+	if len(so.Parts) == 0 || so.Source.Sequence != w.sequence {
+		return nil
+	}
+	w.stream.Mu.Lock()
+	defer w.stream.Mu.Unlock()
+	return so.Cutter(w.offer.track(), w.offer.Parsed, w.fieldLocked(w.sequence).PartTarget())
 }
 
 // withdrawParts takes the open segment out of the playlist, as a takeover has done with the original's.

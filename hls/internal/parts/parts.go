@@ -41,6 +41,14 @@ func NewBuilder(init *cmaf.Init, r *hlsindex.Record, target time.Duration) *Buil
 	return &Builder{init: init, silence: quiet, record: r, longest: longest, shortest: min(longest, hlsindex.Units(target*minPercent/100, r.Timescale)+1)}
 }
 
+// Pending returns the samples that are in no part yet.
+func (b *Builder) Pending() []cmaf.Sample { return b.pending }
+
+// Resume has a new builder go on where another one of the segment has stopped.
+func (b *Builder) Resume(complete []Part, pending []cmaf.Sample) {
+	b.Parts, b.pending = complete, pending
+}
+
 // Add takes the samples of the next frame. It keeps their payloads.
 func (b *Builder) Add(samples []cmaf.Sample) {
 	for _, s := range samples {

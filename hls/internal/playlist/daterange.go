@@ -2,6 +2,7 @@ package playlist
 
 import (
 	"slices"
+	"strings"
 	"time"
 )
 
@@ -11,6 +12,12 @@ type DateRange struct {
 	// Date is when it takes effect, and Announced when its source sent it. It stays listed as long as media up to End
 	// is.
 	Date, Announced, End int64
+}
+
+// ID returns the first attribute, which identifies the range.
+func (r DateRange) ID() string {
+	id, _, _ := strings.Cut(r.Attributes, `",`)
+	return id
 }
 
 // dateRanges returns those of m.DateRanges that the playlist lists. Renditions begin at slightly different dates and

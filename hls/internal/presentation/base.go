@@ -136,6 +136,9 @@ func (b *Base) AdmitLocked(stream string, claimable bool) bool {
 	return stream == "" || stream == b.owner
 }
 
+// OwnerLocked returns the stream that the presentation belongs to; "" = none has claimed it.
+func (b *Base) OwnerLocked() string { return b.owner }
+
 // AnnouncedLocked reports whether the presentation goes on, and the relays still announce what it reads.
 func (b *Base) AnnouncedLocked() bool {
 	now, err := b.Find()

@@ -27,6 +27,7 @@ type Config struct {
 	Listen         config.HostPort `key:"listen" help:"TCP address for plain HTTP, such as :8888, for a CDN or a proxy in front"`
 	InternalListen config.HostPort `key:"internal.listen" was:"internal_listen" help:"TCP address for /metrics, /health and /ready in plain HTTP; keep it on loopback"`
 	TrustedProxies []string        `key:"trusted_proxies" help:"addresses and networks of proxies whose X-Forwarded-For header is trusted"`
+	ResumeFile     string          `key:"resume_file" help:"file in which the server leaves its live playlists and their media when it stops, to continue them if it starts again within 10 s; empty = none"`
 
 	Connect    relaylink.Config    `key:"connect"`
 	API        memberconf.API      `key:"api"`

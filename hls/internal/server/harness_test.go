@@ -66,21 +66,30 @@ func (w *world) server(change ...func(*Config)) *Service { return w.serverAt(w.o
 
 // serverAt is server for another relay than the world's. The invariants are checked for as long as the service runs.
 func (w *world) serverAt(origin *moq.Origin, change ...func(*Config)) *Service {
+	s, _ := w.startServer(origin, change...)
+	return s
+}
+
+// startServer is serverAt with a function that stops the service, and waits for that.
+func (w *world) startServer(origin *moq.Origin, change ...func(*Config)) (_ *Service, stop func()) {
 	cfg := Default()
 	cfg.Auth.Public = []string{"**", "**/.rewind/*"}
 	for _, f := range change {
 		f(&cfg)
 	}
 	s := must(NewService(w.ctx, cfg, origin, func() error { return nil }, slog.New(slog.DiscardHandler)))
-	w.work.Go(func() { s.Run(w.ctx) })
+	s.Resume()
+	ctx, cancel := context.WithCancel(w.ctx)
+	stopped := make(chan struct{})
+	w.work.Go(func() { defer close(stopped); s.Run(ctx) })
 	w.work.Go(func() {
-		for range timing.Ticks(w.ctx, ms(730)) { // out of step with segments and parts
+		for range timing.Ticks(ctx, ms(730)) { // out of step with segments and parts
 			if !w.checkInvariants(s) {
 				return
 			}
 		}
 	})
-	return s
+	return s, func() { cancel(); <-stopped }
 }
 
 // checkInvariants demands those of all streams and recordings of a service, and reports whether they hold.

@@ -84,8 +84,18 @@ func (s *Service) findStream(q message.Request) (*live.Stream, error) {
 	if err != nil {
 		return nil, err
 	}
-	st := live.New(base, live.Indexing{Own: s.cfg.Index.Own, Target: s.cfg.Index.Target, Part: s.cfg.Index.Part})
-	s.streams[q.Broadcast] = append(s.streams[q.Broadcast], st)
+	st := s.newStream(base)
+	s.serveLocked(st, slot)
+	return st, nil
+}
+
+func (s *Service) newStream(base *presentation.Base) *live.Stream {
+	return live.New(base, live.Indexing{Own: s.cfg.Index.Own, Target: s.cfg.Index.Target, Part: s.cfg.Index.Part})
+}
+
+// serveLocked starts a stream, and keeps it until it has stopped.
+func (s *Service) serveLocked(st *live.Stream, slot *quota.Lease) {
+	s.streams[st.Broadcast] = append(s.streams[st.Broadcast], st)
 	s.host.Working.Go(func() {
 		st.Serve()
 		s.supersede(st)
@@ -95,7 +105,6 @@ func (s *Service) findStream(q message.Request) (*live.Stream, error) {
 		s.retire(st, slot, cause)
 		remove(&s.mu, s.streams, st.Broadcast, st)
 	})
-	return st, nil
 }
 
 // findRecording returns the recording of the run of a request, and starts it if need be.
@@ -132,13 +141,18 @@ func (s *Service) findRecording(q message.Request) (*recorded.Recording, error) 
 	return r, nil
 }
 
-// newBase admits a presentation of what the relays announce at a path. It takes one of the slots.
+// newBase admits a presentation of what the relays announce at a path.
 func (s *Service) newBase(q message.Request, path string) (*presentation.Base, *quota.Lease, error) {
 	if _, err := s.host.LookUp(path); err != nil { // nobody is evicted for a broadcast that does not exist
 		return nil, nil, err
 	}
-	base := s.host.NewBase(q.Broadcast, path, q.Stream)
-	slot := s.slots.Lease(share.Account(q.Broadcast), func() { base.Stop(message.ErrFull) })
+	return s.admit(q.Broadcast, path, q.Stream)
+}
+
+// admit takes one of the slots for a presentation; see [presentation.Host.NewBase].
+func (s *Service) admit(broadcast, path, owner string) (*presentation.Base, *quota.Lease, error) {
+	base := s.host.NewBase(broadcast, path, owner)
+	slot := s.slots.Lease(share.Account(broadcast), func() { base.Stop(message.ErrFull) })
 	if !slot.Take(1) {
 		base.Stop(message.ErrFull)
 		base.CloseLocked(message.ErrFull) // nobody else has it

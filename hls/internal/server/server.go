@@ -90,6 +90,7 @@ func (s *Server) expiry() expiry.Watch {
 
 // Run serves until ctx ends or a listener fails.
 func (s *Server) Run(ctx context.Context) error {
+	s.service.Resume()
 	leave := s.api.Start(ctx)
 	defer leave()
 	var working sync.WaitGroup

@@ -9,6 +9,7 @@ import (
 	"fmt"
 	"log/slog"
 	"net/http"
+	"slices"
 	"sync"
 	"time"
 
@@ -50,6 +51,7 @@ type Service struct {
 	streams    map[string][]*live.Stream // by broadcast, the newest last: their runs are known only once they have started
 	recordings map[runKey][]*recorded.Recording
 	closed     bool
+	drained    []*live.Stream // the streams that went on until Drain
 }
 
 // NewService reads the files of a valid configuration. It serves the broadcasts of origin, which has them while ready returns nil.
@@ -80,6 +82,7 @@ func NewService(ctx context.Context, cfg Config, origin *moq.Origin, ready func(
 
 // Run does the background work until ctx ends. End it after the last response, so that the session log has that.
 func (s *Service) Run(ctx context.Context) {
+	defer s.suspend()
 	defer s.host.Working.Wait()
 	defer s.client.CloseIdleConnections()
 	defer s.Drain()
@@ -104,6 +107,12 @@ func (s *Service) Run(ctx context.Context) {
 // Drain stops all streams and recordings, and starts no more. Requests that wait are answered with 503.
 func (s *Service) Drain() {
 	s.mu.Lock()
+	if !s.closed {
+		for _, streams := range s.streams {
+			s.drained = append(s.drained, streams...)
+		}
+		s.drained = slices.DeleteFunc(s.drained, (*live.Stream).Stopped)
+	}
 	s.closed = true
 	s.mu.Unlock()
 	s.thumbnails.Close()
