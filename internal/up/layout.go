@@ -100,6 +100,7 @@ func (p *layout) layers() map[string]plan.Layers {
 	archive := p.service(plan.ArchivePart, p.inner.archive, web+"archive/")
 	add(plan.ArchivePart, p.Archive, shared.Archive(archive))
 	add(plan.HLSPart, p.HLS, shared.HLS(p.service(plan.HLSPart, p.inner.hls, web+"hls/"), archive))
+	all[plan.HLSPart].Fixed["resume_file"] = p.folder.Path(hlsResumeFile)
 	if p.noTranscoder == "" {
 		add(plan.TranscodePart, p.Transcode, shared.Transcoder(p.service(plan.TranscodePart, "")))
 	}

@@ -3,6 +3,7 @@ package up
 import (
 	"context"
 	"errors"
+	"os"
 	"slices"
 	"time"
 
@@ -28,10 +29,18 @@ var restartSteps = []restartStep{
 const (
 	// connectTimeout is how long the next step waits for a restarted service to reach the relay.
 	connectTimeout = 5 * time.Second
-	// catchUpTime is what a restarted archive gets to fetch what it has missed, and HLS players to ask the new server for their
-	// playlists, which they do once for each segment. The frames are gone once the ingest has stopped.
+	// catchUpTime is what a restarted archive gets to fetch what it has missed, and the HLS server as well. The frames are gone once
+	// the ingest has stopped.
 	catchUpTime = 4 * time.Second
 )
+
+// hlsResumeFile is where the HLS server leaves its live playlists to its next process.
+const hlsResumeFile = "run/hls.resume"
+
+// forgetPlaylists deletes the media that the HLS server has left when the whole service stops, which ends all broadcasts.
+func (m *machine) forgetPlaylists() {
+	_ = os.Remove(m.folder.Path(hlsResumeFile)) // there is none without viewers, and the next start ignores an old one
+}
 
 // restartParts brings all parts to the current layout. A reload stops at the first part that does not start. An upgrade goes on,
 // and leaves that part with its earlier program.

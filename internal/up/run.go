@@ -157,6 +157,7 @@ func (m *machine) run(ctx context.Context) error {
 			return &echo{to: m.options.Notices, part: p.File, all: m.options.Verbose, started: &m.started}
 		},
 	}
+	defer m.forgetPlaylists()
 	defer m.runner.Stop()
 	var background sync.WaitGroup
 	defer background.Wait()

@@ -23,6 +23,9 @@ import (
 // encoderRetry is how long the encoder of a show waits before it connects again.
 const encoderRetry = 500 * time.Millisecond
 
+// transcodedStep is the folder of the one rendition that the default ladder has for the encoder of a show.
+const transcodedStep = "/144p/"
+
 // arrivals notes when a viewer gets media. Each Write is an arrival.
 type arrivals struct {
 	mu      sync.Mutex // guards the rest
@@ -61,6 +64,7 @@ type show struct {
 	viewers     map[string]*arrivals
 	processes   []*testproc.Process // of viewers
 	connections arrivals            // of the encoder
+	transcoded  arrivals            // of files that the transcoder has made
 }
 
 func (m *upMachine) startShow(t *testing.T) *show {
@@ -71,8 +75,6 @@ func (m *upMachine) startShow(t *testing.T) *show {
 		stop()
 		running.Wait()
 	})
-	// A new HLS server lists other files for the past of a transcoded rendition, which the strict player would report.
-	testproc.Run(t, "no transcoding", m.command(t, "stream", "change", "live", "--transcode=false"))
 	args := testmedia.Encoder(t, "600", "-tune", "zerolatency", "-f", "flv", m.Ingest.RTMP).Args
 	running.Go(func() {
 		for ctx.Err() == nil {
@@ -83,13 +85,12 @@ func (m *upMachine) startShow(t *testing.T) *show {
 			_ = timing.Sleep(ctx, encoderRetry)
 		}
 	})
-	awaitServed(t, m.HLS)
+	awaitListed(t, m.HLS, transcodedStep)
 	s.watch(t, "QUIC", m.watchAt(t, m.Relay))
 	s.watch(t, "WebSocket", m.watchAt(t, strings.Replace(m.API, "http", "ws", 1)))
-	parts := new(arrivals)
-	s.viewers["HLS"] = parts
+	s.viewers["HLS"], s.viewers["transcoded HLS"] = new(arrivals), new(arrivals)
 	running.Go(func() {
-		player := hlscheck.Viewer{T: t, Get: strictGet(t, parts), LongFrames: true}
+		player := hlscheck.Viewer{T: t, Get: strictGet(t, s.noteHLS), LongFrames: true}
 		if player.Follow(ctx, m.HLS); ctx.Err() == nil && !t.Failed() {
 			t.Error("the playlists have ended")
 		}
@@ -105,8 +106,34 @@ func (s *show) watch(t *testing.T, name string, subscribe *exec.Cmd) {
 	s.processes = append(s.processes, viewer)
 }
 
-// strictGet fails the test for a request that gets no answer, or a 502. It notes the arrivals of media.
-func strictGet(t *testing.T, media io.Writer) hlscheck.Get {
+// awaitListed waits until a multivariant playlist has a rendition.
+func awaitListed(t *testing.T, url, rendition string) {
+	t.Helper()
+	testproc.Eventually(t, rendition+" is listed", func() error {
+		if status, body := strictGet(t, func(string) {})(t.Context(), url); !strings.Contains(string(body), rendition) {
+			return fmt.Errorf("status %d: %s", status, body)
+		}
+		return nil
+	})
+}
+
+// noteHLS notes the arrival of a file. The source's media may stand in for the transcoder's, so the viewer of the transcoded
+// rendition also goes on with each new version of its playlist.
+func (s *show) noteHLS(url string) {
+	isMedia, isTranscoded := !strings.Contains(url, ".m3u8"), strings.Contains(url, transcodedStep)
+	if isTranscoded {
+		_, _ = s.viewers["transcoded HLS"].Write(nil)
+	}
+	switch {
+	case isMedia && isTranscoded:
+		_, _ = s.transcoded.Write(nil)
+	case isMedia:
+		_, _ = s.viewers["HLS"].Write(nil)
+	}
+}
+
+// strictGet fails the test for a request that gets no answer, or a 502. It calls arrived with the URL of each file.
+func strictGet(t *testing.T, arrived func(url string)) hlscheck.Get {
 	return func(ctx context.Context, url string) (int, []byte) {
 		file, _, _ := strings.Cut(url[strings.LastIndex(url, "/"):], "?")
 		request, _ := http.NewRequestWithContext(ctx, http.MethodGet, url, nil) // a bad URL fails below
@@ -124,14 +151,14 @@ func strictGet(t *testing.T, media io.Writer) hlscheck.Get {
 			return 0, nil
 		case response.StatusCode == http.StatusBadGateway:
 			t.Errorf("%s: 502 %s", file, body)
-		case response.StatusCode == http.StatusOK && !strings.HasSuffix(file, ".m3u8"):
-			_, _ = media.Write(body)
+		case response.StatusCode == http.StatusOK:
+			arrived(url)
 		}
 		return response.StatusCode, body
 	}
 }
 
-// awaitMedia waits until every viewer has got some more.
+// awaitMedia waits until every viewer has got some more, and the transcoder is at work.
 func (s *show) awaitMedia(t *testing.T) {
 	t.Helper()
 	want := make(map[string]int)
@@ -151,6 +178,13 @@ func (s *show) awaitMedia(t *testing.T) {
 			return nil
 		})
 	}
+	transcoded := s.transcoded.counted()
+	testproc.Eventually(t, "transcoded media", func() error {
+		if s.transcoded.counted() == transcoded && !t.Failed() {
+			return testproc.ErrNotYet
+		}
+		return nil
+	})
 }
 
 // awaitReconnect waits until the encoder has connected more than a number of times, and its media has reached every viewer.

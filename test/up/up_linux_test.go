@@ -3,6 +3,7 @@
 package up
 
 import (
+	"cmp"
 	"context"
 	"encoding/json"
 	"errors"
@@ -37,6 +38,7 @@ type upMachine struct {
 	up.Summary
 	dir, output string
 	ports       []string // flags
+	bin         string   // the folder of the "moqmesh" that commands run; "" = that of the built programs
 }
 
 func newUpMachine(t *testing.T) *upMachine {
@@ -49,7 +51,8 @@ func newUpMachine(t *testing.T) *upMachine {
 }
 
 func (m *upMachine) command(t *testing.T, args ...string) *exec.Cmd {
-	return exec.Command(testproc.Program(t, "moqmesh"), append(slices.Clip(args), "--state", m.dir)...)
+	program := filepath.Join(cmp.Or(m.bin, testproc.Program(t, "")), "moqmesh")
+	return exec.Command(program, append(slices.Clip(args), "--state", m.dir)...)
 }
 
 func (m *upMachine) launch(t *testing.T, args ...string) {

@@ -8,6 +8,7 @@ import (
 	"os/exec"
 	"path/filepath"
 	"slices"
+	"strconv"
 	"strings"
 	"testing"
 	"time"
@@ -46,6 +47,32 @@ func (in installation) put(t *testing.T, name, script string) {
 	}
 }
 
+// copyPrograms returns a folder with other files of the programs, as an earlier installation has.
+func copyPrograms(t *testing.T) string {
+	dir, files := t.TempDir(), []string{testproc.Program(t, "moqmesh")}
+	for _, part := range append([]string{"transcode"}, upParts...) {
+		files = append(files, testproc.Program(t, "moqmesh-"+part))
+	}
+	testproc.Run(t, "cp", exec.Command("cp", append(files, dir)...))
+	return dir
+}
+
+// wantProgramsIn demands that the service and all its parts run the files in a folder.
+func (m *upMachine) wantProgramsIn(t *testing.T, dir string) {
+	t.Helper()
+	pids := map[string]string{"moqmesh": strconv.Itoa(m.PID())}
+	for _, part := range append([]string{"transcode"}, upParts...) {
+		pids["moqmesh-"+part] = strings.TrimSpace(golden.Read(t, m.dir+"/run/"+part+".pid"))
+	}
+	for name, pid := range pids {
+		running, _ := os.Stat("/proc/" + pid + "/exe")
+		installed, _ := os.Stat(filepath.Join(dir, name))
+		if !os.SameFile(running, installed) {
+			t.Errorf("%s does not run the file in %s", name, dir)
+		}
+	}
+}
+
 func (m *upMachine) wantNoAlerts(t *testing.T) {
 	t.Helper()
 	fleet, _, err := m.api(m.OperatorKey).Fleet(t.Context())
@@ -59,7 +86,10 @@ const pagePlayer = `document.querySelector("moq-player")`
 func TestUpgradeOnTheAir(t *testing.T) {
 	testtool.ParallelUnlessLong(t)
 	m, member := newUpMachine(t), newUpMachine(t)
+	m.bin = copyPrograms(t)
 	m.start(t, append([]string{"up"}, m.ports...)...)
+	m.wantProgramsIn(t, m.bin)
+	m.bin = ""
 	invitation := testproc.Run(t, "invite", m.command(t, "fleet", "invite", "--region", "west"))
 	member.start(t, append(strings.Fields(string(invitation))[1:], member.ports[0])...)
 	s := m.startShow(t)
@@ -78,6 +108,7 @@ func TestUpgradeOnTheAir(t *testing.T) {
 		if m.change(t, "--upgrade"); !slices.Equal(m.replacedSince(before), all) {
 			t.Errorf("only %v have new processes", m.replacedSince(before))
 		}
+		m.wantProgramsIn(t, testproc.Program(t, ""))
 	}}
 	steps := []step{upgrade, {"reload", func() { m.reload(t, "[ingest]\nlimits.account_broadcasts = 7\n", []string{"ingest"}) }}}
 	if testtool.Long {
