@@ -21,11 +21,13 @@ import (
 	"github.com/moqmesh/moqmesh/internal/service/memberconf"
 	"github.com/moqmesh/moqmesh/internal/tasklog"
 	"github.com/moqmesh/moqmesh/internal/text"
-	"github.com/moqmesh/moqmesh/internal/timing"
 )
 
 // defaultPeriod is the interval between polls. It does not grow after failures: the API raises an alert after five.
 const defaultPeriod = 2 * time.Second
+
+// recheckPeriod is how often a service that is not ready is asked again.
+const recheckPeriod = 100 * time.Millisecond
 
 // Service describes the program at this end of a link.
 type Service struct {
@@ -76,8 +78,9 @@ type Link struct {
 	started     chan struct{} // see Started
 	markStarted func()
 
-	sent   uint64 // at the last report; used only by describe
-	sentAt time.Time
+	sent        uint64 // at the last report; used only by describe
+	sentAt      time.Time
+	saidUnready bool // in the last report; used only by the goroutine that polls
 }
 
 // New reads the key file of valid settings. It makes no requests, and returns nil if the service needs no link.
@@ -157,14 +160,36 @@ func (l *Link) Start(ctx context.Context) (stop func()) {
 	work.Go(func() {
 		round() // first, so that the API knows the region of the usage that follows
 		work.Go(func() { l.uploadUsage(lasting) })
-		for range timing.Ticks(lasting, cmp.Or(l.service.Period, defaultPeriod)) {
-			round()
-		}
+		l.repeat(lasting, round)
 	})
 	return func() {
 		endInventories()
 		cancel()
 		work.Wait()
+	}
+}
+
+// repeat calls round once in each period until ctx ends, and also as soon as a service that has said that it is not ready has
+// become so. Until the API hears of that, it tells uptime checks that the service does not work.
+func (l *Link) repeat(ctx context.Context, round func()) {
+	polls := time.NewTicker(cmp.Or(l.service.Period, defaultPeriod))
+	defer polls.Stop()
+	for early := false; ; {
+		var recheck <-chan time.Time
+		if l.saidUnready && !early {
+			recheck = time.After(recheckPeriod)
+		}
+		select {
+		case <-ctx.Done():
+			return
+		case <-polls.C:
+			early = false
+			round()
+		case <-recheck:
+			if early = l.service.Ready() == nil; early {
+				round()
+			}
+		}
 	}
 }
 

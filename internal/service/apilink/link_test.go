@@ -121,6 +121,23 @@ func (r *rig) expectScopeFile(want string) {
 
 func scopes(rev int) string { return fmt.Sprintf(`{"rev":%d,"keys":[],"scopes":{"tn_a":{}}}`, rev) }
 
+func TestReadinessIsReportedAtOnce(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		r, began := newRig(t), time.Now()
+		r.service.Ready = func() error {
+			if time.Since(began) < defaultPeriod/4 {
+				return errors.New("no relay")
+			}
+			return nil
+		}
+		_, stop := r.start()
+		stop()
+		if p := r.polls; len(p) != 2 || p[0].Report.Unready == "" || p[1].Report.Unready != "" {
+			t.Errorf("polls within half a period: %+v", p)
+		}
+	})
+}
+
 func TestPollsFollowTheKeyFile(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		r, began := newRig(t), time.Now()

@@ -70,5 +70,6 @@ func (l *Link) describe(now time.Time) apitypes.ServiceReport {
 	if err := l.service.Ready(); err != nil {
 		r.Unready = wire.CutText(err.Error(), apitypes.MaxServiceText)
 	}
+	l.saidUnready = r.Unready != ""
 	return r
 }
