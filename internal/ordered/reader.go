@@ -59,6 +59,9 @@ type Options struct {
 	FetchExpired bool
 	// Patient makes FetchExpired fetch at once, and also after a frame, at the risk of adding to congestion.
 	Patient bool
+	// FetchEarlier gives an unordered reader the groups below the start of its subscription that are within its maximum
+	// age. A relay where somebody else has subscribed first sends only those that it has.
+	FetchEarlier bool
 	// Admit is called before each fetch, from another goroutine, and can wait or refuse; nil = all are admitted.
 	Admit func(context.Context) (release func(), err error)
 }
@@ -131,8 +134,8 @@ func (r *Reader) Close() {
 	for src := range r.fetches {
 		r.release(src)
 	}
-	r.fetchers.Wait()
 	r.supply.close()
+	r.fetchers.Wait()
 }
 
 // Answered waits until the publisher has described the track. [Reader.Next] does so too.

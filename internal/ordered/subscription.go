@@ -10,8 +10,9 @@ import (
 type subscription struct {
 	sub     *moq.Subscription
 	wanted  moq.SubscribeOptions
-	owed    bool       // the caller has named the first group
-	skipped moq.Amount // as of the last call of take
+	owed    bool           // the caller has named the first group
+	skipped moq.Amount     // as of the last call of take
+	earlier *earlierGroups // nil until the search for them has begun; see Options.FetchEarlier
 }
 
 // Subscribe returns a reader of a new subscription. The caller closes it.
@@ -31,7 +32,12 @@ func Subscribe(b *moq.Broadcast, key moq.TrackKey, wanted moq.SubscribeOptions, 
 	return r, nil
 }
 
-func (s *subscription) close() { s.sub.Close() }
+func (s *subscription) close() {
+	if s.earlier != nil {
+		s.earlier.cancel()
+	}
+	s.sub.Close()
+}
 
 func (s *subscription) stale(src *source) bool {
 	return src.datagram == nil && s.sub.Stale(&src.cursor)
@@ -45,6 +51,7 @@ func (s *subscription) take(now time.Time, r *Reader) (over bool, err error) {
 	if !r.opts.Prompt && (r.opts.Unordered || !r.queue.Begun()) {
 		s.noteStart(now, r)
 	}
+	searching := r.opts.FetchEarlier && s.takeEarlier(now, r)
 	end, _, complete, err := s.sub.End()
 	if complete {
 		s.takeGroups(now, r) // datagrams may have come meanwhile
@@ -53,7 +60,7 @@ func (s *subscription) take(now time.Time, r *Reader) (over bool, err error) {
 		}
 		r.queue.End(now, end)
 	}
-	return complete, err
+	return complete && !searching, err
 }
 
 func (s *subscription) takeGroups(now time.Time, r *Reader) {

@@ -36,7 +36,11 @@ func TestEitherServerCanBeLost(t *testing.T) {
 		t.Errorf("the first server's new name has raised an alert:\n%s", log)
 	}
 
-	encoder, began := s.encodeAt(s.a.Addr), time.Now()
+	var earlier time.Duration // of the show
+	if testtool.Long {
+		earlier = s.returnEarly()
+	}
+	encoder, began := s.encodeAt(s.a.Addr), time.Now().Add(-earlier)
 	viewers := s.startViewers()
 	for _, turn := range [][2]*twinHost{{s.a, s.b}, {s.b, s.a}} {
 		lost, left := turn[0], turn[1]
@@ -73,9 +77,35 @@ func TestEitherServerCanBeLost(t *testing.T) {
 // chunkLength is how much of a recording an archive may have on its own disk alone.
 const chunkLength = 10 * time.Second
 
-// lossCost is how much of the show its recording may lack for each loss: a chunk, the encoder's start, and what a takeover
-// after 36 s cannot fetch from a publisher that keeps 30 s.
-const lossCost = chunkLength + 4*time.Second + 6*time.Second
+// lossCost is how much of the show its recording may lack for each loss: a chunk, and the encoder's reconnect.
+const lossCost = chunkLength + lossLimit
+
+// returnEarly begins the show, and cuts off each server in turn for less time than an archive waits for its twin. So the one that
+// records returns to an encoder that has moved. It returns how much is recorded, which must be all but the encoder's starts.
+func (s *twinSite) returnEarly() (recorded time.Duration) {
+	const away, start = 11 * time.Second, 2500 * time.Millisecond
+	encoder, began := s.encodeAt(s.a.Addr), time.Now()
+	for _, turn := range [][2]*twinHost{{s.a, s.b}, {s.b, s.a}} {
+		lost, left := turn[0], turn[1]
+		s.awaitClip(left, time.Since(began))
+		s.awaitAt(lost, s.a.HLS) // its HLS server subscribes before its archive, and only to the newest group
+		lost.cut()
+		cutAt := time.Now()
+		encoder.Kill()
+		encoder = s.encodeAt(left.Addr)
+		s.awaitNewViewer(left, left)
+		s.timed(lost.name+" is away: the encoder is on the air", cutAt, lossLimit)
+		time.Sleep(away - time.Since(cutAt))
+		lost.mend()
+		s.awaitWhole()
+	}
+	s.awaitClip(s.a, time.Since(began))
+	encoder.Stop()
+	show := time.Since(began)
+	recorded = s.awaitClip(s.b, show-3*start)
+	s.t.Logf("after two early returns, %s has %v of a show of %v", s.b.name, recorded, show.Round(time.Second))
+	return recorded
+}
 
 // timed logs the time since a moment, and judges it in the long form, which has the machine to itself. A limit of 0 is none.
 func (s *twinSite) timed(what string, since time.Time, limit time.Duration) {

@@ -318,7 +318,7 @@ func (r *recording) start(ctx context.Context, name string) {
 		var err error
 		for failures := 1; ; failures++ {
 			c := trackCopy{broadcast: from, run: r.target, limit: r.limit, name: name, format: format, prove: invented && failures > 1, generated: generated}
-			c.heard = heard
+			c.heard, c.twinned = heard, r.claims != nil
 			c.returned = r.returned && failures == 1
 			if err = c.copy(copying); err == nil || copying.Err() != nil || invented && errors.Is(err, errRenumbered) {
 				break

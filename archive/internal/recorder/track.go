@@ -41,6 +41,7 @@ type trackCopy struct {
 	heard     func()       // is called for each frame that is stored
 	generated bool         // by the archive itself
 	returned  bool         // the run was off the air, so the groups since its last copy are not missing
+	twinned   bool         // the archive has twins, so it may have begun long after the broadcast
 
 	floor  uint64 // no lower group is stored
 	frames *ordered.Reader
@@ -68,7 +69,9 @@ func (c *trackCopy) copy(ctx context.Context) error {
 	if c.floor > opts.Start.Group {
 		opts.Start = moq.Start{Kind: moq.StartAt, Group: c.floor}
 	}
-	c.frames, err = ordered.Subscribe(c.broadcast, moq.TrackKey{Name: c.name}, opts, c.options())
+	reading := c.options()
+	reading.FetchEarlier = c.twinned && opts.Start.Kind == moq.StartFresh
+	c.frames, err = ordered.Subscribe(c.broadcast, moq.TrackKey{Name: c.name}, opts, reading)
 	if err != nil {
 		return err
 	}

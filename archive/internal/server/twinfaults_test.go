@@ -58,7 +58,7 @@ func (s *troubledShow) separate(m *machine, staysBehind bool) {
 // join ends separate. The encoder's broadcast and the claims arrive in either order.
 func (s *troubledShow) join() {
 	e, far := s.encoder(), s.other(s.at)
-	steps := []func(){s.mend, func() { e.at[far] = far.origin.Publish("cam", e.broadcast) }}
+	steps := []func(){s.mend, func() { e.at[far] = far.origin.Publish("cam", far.watched(e)) }}
 	s.random.Shuffle(2, func(i, j int) { steps[i], steps[j] = steps[j], steps[i] })
 	for _, step := range steps {
 		step()
