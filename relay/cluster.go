@@ -113,6 +113,7 @@ func peerDial(c *conf.Relay, tls *tls.Config) transport.DialConfig {
 		TLS: tls, QUIC: quicConfig(c.QUIC), Congestion: congestion(c.QUIC), NoFastPath: !c.QUIC.FastPath,
 		Timeout: cmp.Or(c.Connect.Timeout, forever), Race: c.Connect.Race, ResolutionDelay: cmp.Or(c.Connect.ResolutionDelay, -1),
 		WebSocketDelay: c.Connect.WebSocket.Delay, Listen: listenAt(string(c.Connect.Bind)),
+		WebSocketIdle: c.QUIC.IdleTimeout, // a lost peer's announcements end as soon, whichever transport won the race
 	}
 	if !c.Connect.WebSocket.Enabled {
 		d.WebSocketDelay = -1

@@ -52,6 +52,9 @@ type DialConfig struct {
 	// WebSocketDelay is how long QUIC is tried alone before WebSocket, for https, moqt and moql
 	// URLs. Negative: no WebSocket. Zero: 200 ms.
 	WebSocketDelay time.Duration
+	// WebSocketIdle closes a WebSocket at both ends when nothing has arrived for this long. Zero,
+	// or more than that: 30 s.
+	WebSocketIdle time.Duration
 	// Listen opens the UDP socket, which the connection closes; nil opens one on any port.
 	Listen func(network string) (net.PacketConn, error)
 }
@@ -235,7 +238,8 @@ func fetchFingerprint(ctx context.Context, u *url.URL) (string, error) {
 }
 
 func dialWebSocket(ctx context.Context, u *url.URL, cfg DialConfig) (*Dialled, error) {
-	conn, got, err := websocket.Dial(ctx, u.String(), nil, websocket.DialOptions{ALPNs: cfg.ALPNs, TLS: cfg.TLS.Clone()})
+	opts := websocket.DialOptions{ALPNs: cfg.ALPNs, TLS: cfg.TLS.Clone(), Conn: qmux.Config{IdleTimeout: cfg.WebSocketIdle}}
+	conn, got, err := websocket.Dial(ctx, u.String(), nil, opts)
 	if err != nil {
 		return nil, err
 	}
