@@ -22,24 +22,25 @@ export function subscribeToCatalog(session, broadcast) {
   return session.subscribe(broadcast, "catalog.json", { priority: 255 });
 }
 
-/** Follows a catalog until the function that it returns is called.
+/** Follows a catalog until the function that it returns is called. With awaitEnd, that function leaves the current subscription
+ * open until its next call, only to learn whether the track finishes.
  * @param {Session} session @param {string} broadcast
  * @param {{ take: (catalog: Catalog) => void, lost: () => void, finished?: () => void, early?: Promise<Track | null> | null, rarest?: number }} options lost: a
  *   subscription has ended or was refused; finished: before that, if the publisher has ended the track;
  *   early: one to begin with, unless it was refused; rarest: the longest pause */
 export function followCatalog(session, broadcast, { take, lost, finished, early, rarest = PAUSE }) {
-  const quit = new AbortController();
+  const quit = new AbortController(), unsubscribe = new AbortController();
   let missing = /** @type {number | null} */ (null); // since when
   const found = (/** @type {Catalog} */ catalog) => {
     missing = null;
-    take(catalog);
+    if (!quit.signal.aborted) take(catalog);
   };
   (async () => {
     for (let track = await early; track || !quit.signal.aborted; track = null) {
       const began = performance.now();
       try {
-        await readCatalogs(track ?? await subscribeToCatalog(session, broadcast), quit.signal, found);
-        if (!quit.signal.aborted) finished?.();
+        await readCatalogs(track ?? await subscribeToCatalog(session, broadcast), unsubscribe.signal, found);
+        if (!unsubscribe.signal.aborted) finished?.();
       } catch {
         // not there yet, or no more
       }
@@ -49,7 +50,10 @@ export function followCatalog(session, broadcast, { take, lost, finished, early,
       await clock.sleep(Math.max(0, began + pause - now), quit.signal);
     }
   })();
-  return () => quit.abort();
+  return ({ awaitEnd = false } = {}) => {
+    quit.abort();
+    if (!awaitEnd) unsubscribe.abort();
+  };
 }
 
 /** @param {Track} track @param {AbortSignal} signal @param {(catalog: Catalog) => void} take */

@@ -214,15 +214,18 @@ export class Film extends EventTarget {
       this.#renditions.source = catalog;
       this.#choose();
     };
-    let stop = () => {}, complete = false;
-    const finished = () => { complete = true; };
+    let stop = /** @type {ReturnType<typeof followCatalog>} */ (() => {}), complete = false;
+    const finished = () => {
+      complete = true;
+      if (session === this.#session) this.interrupted = null;
+    };
     link.signal.addEventListener("abort", () => stop());
     // The broadcast is usually live, so asking for its catalog now saves a round trip. It is read only after the announcement,
     // which says whose catalog it is.
     let early = /** @type {Promise<import("../moq.js").Track | null> | null} */ (subscribeToCatalog(session, broadcast).catch(() => null));
     for await (const { name, live, publisher = "" } of session.announced(broadcast, { publishers: true })) {
       if (name !== "") continue;
-      stop(); // another publisher, perhaps
+      stop({ awaitEnd: !live }); // the end of an announcement can overtake the end of its catalog
       if (session !== this.#session) continue; // the newer one decides
       if (live && publisher && this.#publisher && publisher !== this.#publisher) this.#renew(); // a standby has its own numbers and clock
       this.#publisher = publisher;
@@ -230,8 +233,8 @@ export class Film extends EventTarget {
       this.ended = !live;
       this.interrupted = live || complete ? null : performance.now();
       complete = false;
-      stop = live ? followCatalog(session, broadcast, { take, early, finished, lost: () => link.idle() }) : () => {};
-      if (!live) early?.then((track) => track?.close());
+      if (live) stop = followCatalog(session, broadcast, { take, early, finished, lost: () => link.idle() });
+      else early?.then((track) => track?.close());
       early = null;
       this.#receiver.arrival.ring();
       if (live) continue;

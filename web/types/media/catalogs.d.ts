@@ -3,7 +3,8 @@
 /** @typedef {ReturnType<typeof read>} Catalog */
 /** @param {Session} session @param {string} broadcast */
 export function subscribeToCatalog(session: Session, broadcast: string): Promise<import("../moq.js").Track>;
-/** Follows a catalog until the function that it returns is called.
+/** Follows a catalog until the function that it returns is called. With awaitEnd, that function leaves the current subscription
+ * open until its next call, only to learn whether the track finishes.
  * @param {Session} session @param {string} broadcast
  * @param {{ take: (catalog: Catalog) => void, lost: () => void, finished?: () => void, early?: Promise<Track | null> | null, rarest?: number }} options lost: a
  *   subscription has ended or was refused; finished: before that, if the publisher has ended the track;
@@ -14,7 +15,9 @@ export function followCatalog(session: Session, broadcast: string, { take, lost,
     finished?: () => void;
     early?: Promise<Track | null> | null;
     rarest?: number;
-}): () => void;
+}): ({ awaitEnd }?: {
+    awaitEnd?: boolean;
+}) => void;
 /** Follows what transcoders offer for a broadcast, for as long as the session lasts.
  * @param {Session} session @param {string} source @param {(catalog: Catalog | null) => void} offered */
 export function followTranscoded(session: Session, source: string, offered: (catalog: Catalog | null) => void): Promise<void>;
