@@ -81,7 +81,7 @@ func (c *trackCopy) findFloor(ctx context.Context) (release func(), err error) {
 		return func() {}, nil
 	}
 	release = func() {}
-	if c.run.Track(c.name) != nil || time.Since(time.UnixMilli(p.Resumed)) < maxAge { // else all that it gets is newer
+	if c.run.Track(c.name) != nil || mayPrecedeRecording(p) { // else all that it gets is newer
 		wakec := make(chan struct{}, 1)
 		sub, err := c.broadcast.Subscribe(moq.TrackKey{Name: c.name}, moq.SubscribeOptions{Start: moq.Start{NoEarlier: true}, Relayed: true}, func() { signal(wakec) })
 		if err != nil {

@@ -24,7 +24,10 @@ import (
 // closeTimeout bounds the reads that close a span. The next run waits for them.
 const closeTimeout = 5 * time.Second
 
-var errTwinOnAir = errors.New("the timeline ends with a span that another archive has yet to close or continue")
+var (
+	errTwinOnAir = errors.New("the timeline ends with a span that another archive has yet to close or continue")
+	errNoFloor   = errors.New("the first group to be recorded is not known yet")
+)
 
 // join decides which timeline the run belongs to. previous was on the air before it, and may be the same run; nil = none was.
 func (r *recording) join(previous *store.Run) {
@@ -93,9 +96,14 @@ func (f *follower) openSpan(ctx context.Context, run *store.Run, live source) er
 		spans = spans[:len(spans)-1]
 	} else {
 		media := feed.Source{Broadcast: cmp.Or(live.broadcast, recorded)}
-		entry, from, err := splice.Entry(ctx, media, mediaTracks(run), f.takeover(run, s))
+		takeover, p := f.takeover(run, s), run.Provenance()
+		takeover.Lowest = p.Floors
+		entry, from, err := splice.Entry(ctx, media, mediaTracks(run), takeover)
 		if err != nil {
 			return err
+		}
+		if _, known := p.Floors[entry.Track]; !known && live.broadcast != nil && mayPrecedeRecording(p) {
+			return errNoFloor
 		}
 		if afterTwin {
 			run.Follow(s)
@@ -104,6 +112,11 @@ func (f *follower) openSpan(ctx context.Context, run *store.Run, live source) er
 		_ = run.PutSpan(s)
 	}
 	return f.number(ctx, feed.Source{Broadcast: recorded}, run, s, spans)
+}
+
+// mayPrecedeRecording reports whether a publisher may still have groups from before its recording was switched on.
+func mayPrecedeRecording(p store.Provenance) bool {
+	return p.Resumed != 0 && time.Since(time.UnixMilli(p.Resumed)) < maxAge
 }
 
 // takeover describes how a run follows the last span of its timeline.

@@ -69,6 +69,31 @@ func TestTakeoverAndReturn(t *testing.T) {
 	})
 }
 
+// Just after recording was switched on, a standby's earlier groups are not stored. Its span must not begin with one of them.
+func TestSpanBeginsWithAStoredGroup(t *testing.T) {
+	for delay := time.Duration(0); delay < time.Second; delay += 150 * time.Millisecond {
+		synctest.Test(t, func(t *testing.T) {
+			r := newRig(t, recordNothing)
+			time.Sleep(5 * time.Second)
+			primary, standby := r.publish("a/cam", "primary", "a"), r.publish(".idle", "standby", "b")
+			var sending sync.WaitGroup
+			sending.Go(func() { primary.send(20 * time.Second) })
+			sending.Go(func() { standby.send(20 * time.Second) })
+			time.Sleep(5 * time.Second)
+			r.cfg.Record.Broadcasts = []string{"a/**"}
+			check(t, r.Reload(r.cfg))
+			time.Sleep(5*time.Second + delay)
+			r.origin.Publish("a/cam", standby.broadcast)
+			sending.Wait()
+			run := r.store.Run("a/cam", "b")
+			spans, lowest := run.Spans(), run.Provenance().Floors["data"]
+			if len(spans) != 1 || lowest == 0 || spans[0].Entry.Group != lowest {
+				t.Errorf("after %v the spans are %+v, want one from group %d, the first that is stored", delay, spans, lowest)
+			}
+		})
+	}
+}
+
 func TestTakeoverWhileTheArchiveIsDown(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		r := newRig(t)

@@ -34,6 +34,8 @@ type Takeover struct {
 	Since time.Time
 	// Floor is the timestamp up to which an earlier span has this run already.
 	Floor time.Duration
+	// Lowest is the first group that is recorded of each track, if recording began in the middle of the run.
+	Lowest map[string]uint64
 	// LeftOut is called if frames that were on the air are skipped because their key frame is below the floor; nil = nobody listens.
 	LeftOut func(error)
 }
@@ -69,13 +71,13 @@ func entryOf(ctx context.Context, source feed.Source, name string, t Takeover) (
 	if err != nil {
 		return key, err
 	}
-	key, zero, err := edge(ctx, sub, info, t.Floor)
+	key, zero, err := edge(ctx, sub, info, t.Floor, t.Lowest[name])
 	if err != nil {
 		return key, err
 	}
 	ctx, cancel = context.WithTimeout(ctx, searchTimeout)
 	defer cancel()
-	for key.group > 0 && zero.Add(key.time).After(t.Since) {
+	for key.group > t.Lowest[name] && zero.Add(key.time).After(t.Since) {
 		earlier, ok := fetchKeyFrame(ctx, sub.Track(), info, key.group-1)
 		if ok && earlier.time < t.Floor && t.LeftOut != nil && !t.Since.IsZero() {
 			t.LeftOut(errMidGroup)
@@ -88,8 +90,8 @@ func entryOf(ctx context.Context, source feed.Source, name string, t Takeover) (
 	return key, nil
 }
 
-// edge returns the newest key frame from floor on, and the time at which the timestamp 0 would have arrived.
-func edge(ctx context.Context, sub *moq.Subscription, info moq.TrackInfo, floor time.Duration) (key keyFrame, zero time.Time, err error) {
+// edge returns the newest key frame from floor and from the lowest group on, and the time at which the timestamp 0 would have arrived.
+func edge(ctx context.Context, sub *moq.Subscription, info moq.TrackInfo, floor time.Duration, lowest uint64) (key keyFrame, zero time.Time, err error) {
 	ctx, stop := context.WithCancel(ctx)
 	defer stop()
 	enough := time.AfterFunc(trackTimeout, stop)
@@ -102,7 +104,7 @@ func edge(ctx context.Context, sub *moq.Subscription, info moq.TrackInfo, floor 
 			return key, zero, nil
 		}
 		f, ok, _ := g.ReadFrame(ctx) // the next group will do as well
-		if !ok || g.First() > 0 || timeOf(f, info) < floor || g.Sequence() < key.group {
+		if !ok || g.First() > 0 || timeOf(f, info) < floor || g.Sequence() < max(key.group, lowest) {
 			continue
 		}
 		if key = (keyFrame{g.Sequence(), timeOf(f, info)}); zero.IsZero() {
