@@ -112,6 +112,9 @@ func Growing(spans []Span, rendition string) (m playlist.Media) {
 		if r, ok := s.rendition(rendition); ok {
 			m.Target = cmp.Or(time.Duration(s.HLS.Target)*time.Millisecond, r.HLS.Target())
 			own := s.segments(r)
+			if len(own) > 0 && len(m.Segments) > 0 && s.start(r).Sequence() == m.Next() {
+				own = append(s.gapsBefore(own[0], m.Next(), m.Target), own...)
+			}
 			if len(own) > 0 && len(m.Segments) > 0 && own[0].Sequence != m.Next() { // a run between them is gone
 				m.Segments = nil
 			}
@@ -128,6 +131,25 @@ func Growing(spans []Span, rendition string) (m playlist.Media) {
 		}
 	}
 	return m
+}
+
+// gapsBefore returns gaps in place of the span's segments from a sequence number up to the first that its run has. Without them the
+// numbers would not continue those of the previous span, which would have to leave the playlist.
+func (s Span) gapsBefore(first playlist.Segment, from uint64, target time.Duration) (gaps []playlist.Segment) {
+	count := first.Sequence - from
+	if count == 0 || count > MaxSegments {
+		return nil
+	}
+	each := min(max((first.Start()-s.From)/time.Duration(count), time.Millisecond), target)
+	for back := count; back > 0; back-- {
+		r := *first.Record
+		r.Sequence, r.Date = r.Sequence-back, r.Date-int64(back)*each.Milliseconds()
+		gap := first
+		gap.Record, gap.Duration, gap.Missing = &r, each, true
+		gap.File = playlist.File{Sequence: first.File.Sequence - back, Shift: first.File.Shift}
+		gaps = append(gaps, gap)
+	}
+	return gaps
 }
 
 // trim keeps the newest MaxSegments, and lets go of the others.
