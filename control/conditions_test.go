@@ -59,7 +59,7 @@ func (r *reporting) start(t *testing.T, cfg conf.Control) {
 	ctx, cancel := context.WithCancel(t.Context())
 	var running sync.WaitGroup
 	s := r.s
-	for _, task := range []func(context.Context) error{s.watchFleet, s.watchStore, s.services.run, s.watchConditions, s.alerts.Run, s.streamWatcher.run} {
+	for _, task := range []func(context.Context) error{s.watchFleet, s.watchStore, s.services.run, s.watchConditions, s.alerts.Run, s.streamWatcher.run, s.checkpoint.SaveMemory} {
 		running.Go(func() { _ = task(ctx) }) // until it is cancelled
 	}
 	stopServer := r.stop
@@ -302,6 +302,9 @@ func TestHealthFollowsWhatServes(t *testing.T) {
 				r.wait(12)
 				r.expectHealth("", want)
 				r.restart(t)
+				if want != "a certificate has expired" { // which the front answers itself until it has reported again
+					r.expectHealth("", want)
+				}
 				r.wait(4)
 				r.expectHealth("?region=main", want)
 				r.relays["origin"] = &heartbeat.Beat{RelayOK: true, Instance: "new"}
@@ -313,6 +316,26 @@ func TestHealthFollowsWhatServes(t *testing.T) {
 			})
 		})
 	}
+}
+
+// Viewers are sent to relays that have not reported since a start, so what worked just before that counts until it is overdue.
+func TestHealthAfterARestart(t *testing.T) {
+	const noRelay, noServices = "no relay takes new viewers; no relay takes publishers", "no ingest works; no HLS server works"
+	simulateReports(t, func(t *testing.T, r *reporting) {
+		r.restart(t)
+		r.expectHealth("", "")
+		time.Sleep(fleet.DefaultDownAfter)
+		r.expectHealth("", noRelay)
+		time.Sleep(services.DownAfter - fleet.DefaultDownAfter)
+		r.expectHealth("", noRelay+"; "+noServices)
+
+		r.wait(4)
+		r.expectHealth("", "")
+		r.stop()
+		time.Sleep(services.DownAfter)
+		r.restart(t)
+		r.expectHealth("", noServices)
+	})
 }
 
 func TestHealthOfOneRegion(t *testing.T) {

@@ -13,7 +13,7 @@ func TestOneOfTwoOriginsServes(t *testing.T) {
 			words := strings.Fields(line)
 			s.run(words[0], words[1:])
 		}
-		viewers, publishers := s.sim.state.Serves()
+		viewers, publishers := s.sim.state.Serves(s.sim.now)
 		if source := s.sim.state.Source().ID; !viewers || !publishers || source != left {
 			t.Errorf("without %s: viewers %v, publishers %v at %s; alerts:\n%s", lost, viewers, publishers, source, &s.out)
 		}

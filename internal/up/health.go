@@ -8,6 +8,8 @@ import (
 	"time"
 
 	"github.com/moqmesh/moqmesh/internal/httpclient"
+	"github.com/moqmesh/moqmesh/internal/service/expiry"
+	"github.com/moqmesh/moqmesh/internal/up/plan"
 )
 
 const (
@@ -15,30 +17,51 @@ const (
 	// healthTimeout is how long the API may take to say whether the server works. Uptime checks commonly wait 5 s or more.
 	healthTimeout = 3 * time.Second
 	maxHealthBody = 4 << 10
+	problemType   = "application/problem+json"
 )
 
-// apiSilent is the problem (RFC 9457) with which the front answers for the API.
-const apiSilent = `{"title":"Service Unavailable","status":503,"code":"unavailable","detail":"the control API is not answering"}`
+// The problems (RFC 9457) with which the front answers for the API.
+const (
+	unavailable        = `{"title":"Service Unavailable","status":503,"code":"unavailable","detail":`
+	apiSilent          = unavailable + `"the control API is not answering"}`
+	stillStarting      = unavailable + `"the server is starting"}`
+	certificateExpired = unavailable + `"a certificate has expired"}`
+)
 
-// withHealth answers uptime checks on a server, and passes other requests on.
+// withHealth answers uptime checks on a server, and passes other requests on. Like those, a check waits for an API that restarts.
 func (s *supervisor) withHealth(next http.Handler) http.Handler {
 	return http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
 		p := s.current()
 		if r.URL.Path == healthPath && p.member == nil && (r.Method == http.MethodGet || r.Method == http.MethodHead) {
-			healthHandler(p.inner.api, p.Region).ServeHTTP(w, r)
+			s.holds.Guard(plan.ControlPart, healthHandler(p.inner.api, p.Region, s.ownOutage(p))).ServeHTTP(w, r)
 			return
 		}
 		next.ServeHTTP(w, r)
 	})
 }
 
+// ownOutage returns the problem that the front knows of; "" = none. An API that has just started has yet to hear of it.
+func (s *supervisor) ownOutage(p *layout) string {
+	switch {
+	case !s.running.Load():
+		return stillStarting
+	case expiry.Report(time.Now(), p.certs.Credentials()).Outage():
+		return certificateExpired
+	}
+	return ""
+}
+
 // healthHandler asks the API at an address whether the server of a region can serve viewers and encoders. Without the API it cannot.
-func healthHandler(api, region string) http.Handler {
+// outage, unless it is empty, is the answer if the API knows of nothing.
+func healthHandler(api, region, outage string) http.Handler {
 	target := url.URL{Scheme: "http", Host: api, Path: healthPath, RawQuery: url.Values{"region": {region}}.Encode()}
 	return http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
 		status, contentType, body, err := askHealth(r.Context(), target.String())
-		if err != nil {
-			status, contentType, body = http.StatusServiceUnavailable, "application/problem+json", []byte(apiSilent)
+		switch {
+		case err != nil:
+			status, contentType, body = http.StatusServiceUnavailable, problemType, []byte(apiSilent)
+		case status == http.StatusOK && outage != "":
+			status, contentType, body = http.StatusServiceUnavailable, problemType, []byte(outage)
 		}
 		w.Header().Set("Content-Type", contentType)
 		w.Header().Set("Cache-Control", "no-store")

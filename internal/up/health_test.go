@@ -19,15 +19,18 @@ func TestFrontAnswersForAnAPIThatDoesNot(t *testing.T) {
 			_, _ = io.WriteString(w, "ok")
 		}
 	}))
+	var outage string
 	expect := func(region string, status int, body string) {
 		t.Helper()
 		w := httptest.NewRecorder()
-		healthHandler(api.Listener.Addr().String(), region).ServeHTTP(w, httptest.NewRequest("GET", healthPath, nil))
+		healthHandler(api.Listener.Addr().String(), region, outage).ServeHTTP(w, httptest.NewRequest("GET", healthPath, nil))
 		if w.Code != status || w.Body.String() != body {
 			t.Errorf("%s: %d %q, want %d %q", region, w.Code, w.Body, status, body)
 		}
 	}
 	expect("works", 200, "ok")
+	outage = stillStarting
+	expect("works", 503, stillStarting)
 	expect("fails", 503, "no ingest works\n")
 	expect("hangs", 503, apiSilent)
 	api.Close()

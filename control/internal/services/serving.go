@@ -16,7 +16,8 @@ func (all States) Serve(kind, region string) bool {
 	if region != "" && slices.ContainsFunc(ofKind, func(s State) bool { return s.Region == region }) {
 		ofKind = slices.DeleteFunc(ofKind, func(s State) bool { return s.Region != region })
 	}
-	return len(ofKind) == 0 || slices.ContainsFunc(ofKind, func(s State) bool { return s.Status == fleet.Up && !s.Outage() })
+	works := func(s State) bool { return (s.Status == fleet.Up || s.Presumed) && !s.Outage() }
+	return len(ofKind) == 0 || slices.ContainsFunc(ofKind, works)
 }
 
 // Untranscoded follows the live streams that should be transcoded while no transcoder can take them. The zero value has none.

@@ -53,6 +53,8 @@ type State struct {
 	Status fleet.NodeStatus
 	Reason fleet.Reason // "" = it is up, or has not reported since the start
 	Silent bool
+	// Presumed says that it has not reported since the start, but was ready less than DownAfter ago.
+	Presumed bool
 }
 
 // States are the services of a fleet.
@@ -67,7 +69,7 @@ func (e *entry) state(now time.Time) State {
 	case s.Silent:
 		s.Reason = fleet.ServiceSilent
 	case e.recalled:
-		s.Status = fleet.Unknown
+		s.Status, s.Presumed = fleet.Unknown, e.Unready == "" && now.Sub(e.Seen) < DownAfter
 	case overdue(e.unready):
 		s.Reason = fleet.ServiceUnready
 	case overdue(e.scope.since), overdue(e.rules.since):

@@ -112,7 +112,7 @@ func (t *Tracker) Serving(now time.Time) Serving {
 	defer t.mu.Unlock()
 	is := Serving{Seats: t.trouble == nil, CutOff: t.isolated}
 	if t.fleet != nil {
-		is.Viewers, is.Publishers = t.fleet.Serves()
+		is.Viewers, is.Publishers = t.fleet.Serves(now)
 		return is
 	}
 	is.Viewers, is.Publishers = len(t.relays) == 0, true
