@@ -1,12 +1,15 @@
 package control
 
 import (
+	"bytes"
+	"errors"
 	"path/filepath"
 	"strings"
 	"testing"
 	"time"
 
 	"github.com/moqmesh/moqmesh/control/heartbeat"
+	"github.com/moqmesh/moqmesh/control/internal/store"
 	"github.com/moqmesh/moqmesh/internal/fleet"
 	"github.com/moqmesh/moqmesh/internal/test/testtool"
 )
@@ -51,4 +54,34 @@ func TestStrangeStoreIsReported(t *testing.T) {
 
 	i.account()
 	eventually(t, "viewers are seated once there is an account", func() bool { return !strings.HasPrefix(headline(), "Nobody") })
+}
+
+// An agent that follows two instances ignores one that names another store than the other does.
+func TestRestoreUnderARunningAPI(t *testing.T) {
+	cfg := fleetSettings(t)
+	i := start(t, cfg)
+	i.account()
+	var seq uint64
+	identity := func() string {
+		seq++
+		return i.beat(heartbeat.Beat{Node: "west-edge1", Seq: seq}).Store
+	}
+	withStore := func(do func(*store.Store) error) {
+		s, err := store.Open(cfg.Store)
+		if err == nil {
+			err = errors.Join(do(s), s.Close())
+		}
+		if err != nil {
+			t.Fatal(err)
+		}
+	}
+	var backup bytes.Buffer
+	withStore(func(s *store.Store) error { return s.Backup(t.Context(), time.Now(), &backup) })
+	want := identity()
+	i.stop()
+
+	cfg.Store = filepath.Join(t.TempDir(), "new.db")
+	i = start(t, cfg)
+	withStore(func(s *store.Store) error { return s.Restore(t.Context(), time.Now(), &backup) })
+	eventually(t, "the API has the identity of the backup", func() bool { return identity() == want })
 }

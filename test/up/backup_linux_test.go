@@ -16,6 +16,7 @@ import (
 	"testing"
 
 	"github.com/moqmesh/moqmesh/internal/test/golden"
+	"github.com/moqmesh/moqmesh/internal/test/testpostgres"
 	"github.com/moqmesh/moqmesh/internal/test/testproc"
 	"github.com/moqmesh/moqmesh/internal/test/testtool"
 )
@@ -163,6 +164,38 @@ func TestBackupForAnotherUser(t *testing.T) {
 		t.Fatal(err)
 	}
 	m.fails(t, 1, "permission denied", "backup", dir+"/third", "--bin", dir)
+}
+
+// The server starts on the new database before anybody restores it, and keeps running.
+func TestRestoreAfterPostgresIsLost(t *testing.T) {
+	t.Parallel()
+	m, postgres, file := newUpMachine(t), testpostgres.Start(t), filepath.Join(t.TempDir(), "backup")
+	must(t, os.Mkdir(m.dir, 0o700))
+	m.writeSettings(t, "control.store = '"+postgres.Database()+"'")
+	m.start(t, append([]string{"up"}, m.ports...)...)
+	testproc.Run(t, "backup", m.command(t, "backup", file))
+	testproc.Terminate(t, m.Process)
+
+	database := postgres.Database()
+	m.writeSettings(t, "control.store = '"+database+"'")
+	m.launch(t, "up")
+	testproc.Eventually(t, "the API misses its accounts", func() error {
+		fleet, _, err := m.api(m.OperatorKey).Fleet(t.Context())
+		if err == nil && !strings.Contains(fleet.Headline(), "knows no accounts") {
+			err = errors.New(fleet.Headline())
+		}
+		return err
+	})
+	for _, want := range []string{"is undone", "was left as it is"} {
+		spare := &upMachine{dir: t.TempDir()}
+		if out := testproc.Run(t, "restore", spare.command(t, "restore", file, "--postgres", database)); !strings.Contains(string(out), want) {
+			t.Fatalf("the restore lacks %q:\n%s", want, out)
+		}
+	}
+	awaitServed(t, m.API+"v1/health")
+	m.stream(t)
+	testproc.Run(t, "with the old link", m.watchAt(t, m.Relay, "--count", "10"))
+	m.awaitClip(t, 10)
 }
 
 func TestRestoreOfAnArchiveOnAnotherDisk(t *testing.T) {

@@ -65,16 +65,22 @@ func (c *Cache) Load(ctx context.Context) error {
 	if err := c.RotateKey(ctx); err != nil {
 		return err
 	}
-	name, err := c.store.Identity(ctx)
-	if err != nil {
+	if err := c.readName(ctx); err != nil {
 		return err
 	}
-	c.name.Store(&name)
 	if err := c.Refresh(ctx); err != nil {
 		return err
 	}
 	c.ready.Store(true)
 	return nil
+}
+
+func (c *Cache) readName(ctx context.Context) error {
+	name, err := c.store.Identity(ctx)
+	if err == nil {
+		c.name.Store(&name)
+	}
+	return err
 }
 
 // Stable reports whether the store has taken changes without failure for OutageGrace.
@@ -174,6 +180,11 @@ func (c *Cache) update(ctx context.Context) error {
 	next, err := newSnapshot(v, before, c.closedShare)
 	if err != nil {
 		return err
+	}
+	if before != nil && !v.Restored.Equal(last.Restored) { // the store now has the identity of the backup
+		if err := c.readName(ctx); err != nil {
+			return err
+		}
 	}
 	c.tracker.SetJoined(time.Now(), Joined(v.Members))
 	c.now.Store(next)

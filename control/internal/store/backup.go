@@ -135,8 +135,9 @@ func dump(ctx context.Context, tx *sql.Tx, table string, out *json.Encoder) (n i
 	return n, rows.Err()
 }
 
-// Restore fills an empty store from a backup, completely or not at all. It creates the schema of the backup, inserts
-// the rows and then migrates, as if the data had been there all the time. A backup of a newer version is refused.
+// Restore fills a store from a backup, completely or not at all. The store may have only [incidental] rows. Restore creates the
+// schema of the backup, inserts the rows and then migrates, as if the data had been there all the time. A backup of a newer
+// version is refused.
 func (s *database) Restore(ctx context.Context, now time.Time, from io.Reader) error {
 	buffered := bufio.NewReader(from)
 	switch mark, _ := buffered.Peek(3); { // an editor's; reading reports the error again
@@ -154,7 +155,7 @@ func (s *database) Restore(ctx context.Context, now time.Time, from io.Reader) e
 	if err := s.prepareRestore(ctx, h.Schema); err != nil {
 		return err
 	}
-	err := s.refill(ctx, now, h.Schema, func(tx *sql.Tx) error {
+	err := s.refill(ctx, now, h.Schema, incidental, func(tx *sql.Tx) error {
 		if err := s.fill(ctx, tx, tables, in); err != nil {
 			return err
 		}
@@ -166,7 +167,7 @@ func (s *database) Restore(ctx context.Context, now time.Time, from io.Reader) e
 	return s.Migrate(ctx)
 }
 
-// prepareRestore creates an older schema in an empty store.
+// prepareRestore creates an older schema in a store that can be restored into.
 func (s *database) prepareRestore(ctx context.Context, schema int64) error {
 	p, err := s.provider()
 	if err != nil {
@@ -179,7 +180,7 @@ func (s *database) prepareRestore(ctx context.Context, schema int64) error {
 	case schema > known:
 		return fmt.Errorf("restore store: the backup has schema %d and this program knows %d: use a newer program", schema, known)
 	case found > 0:
-		if err := empty(ctx, s.read, found); err != nil {
+		if err := empty(ctx, s.read, found, incidental); err != nil {
 			return explain("restore store", err)
 		}
 	}
@@ -194,30 +195,13 @@ func (s *database) prepareRestore(ctx context.Context, schema int64) error {
 	return nil
 }
 
-// empty returns ErrNotEmpty if there is anything but revisions.
-func empty(ctx context.Context, q querier, schema int64) error {
-	for _, table := range tablesOf(schema)[1:] {
-		n := 0
-		if err := q.QueryRowContext(ctx, `SELECT COUNT(*) FROM `+table).Scan(&n); err != nil {
-			return err
-		}
-		if n > 0 {
-			return ErrNotEmpty
-		}
-	}
-	return nil
-}
-
-// refill has an empty store filled in one transaction.
-func (s *database) refill(ctx context.Context, now time.Time, schema int64, fill func(*sql.Tx) error) error {
+// refill has a store filled in one transaction. It has to be empty, except for the tables whose rows are to be replaced.
+func (s *database) refill(ctx context.Context, now time.Time, schema int64, replaced []string, fill func(*sql.Tx) error) error {
 	return s.change(ctx, "restore store", func(tx *sql.Tx) error {
 		if err := s.noIdleTimeout(ctx, tx); err != nil {
 			return err
 		}
-		if err := empty(ctx, tx, schema); err != nil {
-			return err
-		}
-		if _, err := tx.ExecContext(ctx, `DELETE FROM revisions`); err != nil {
+		if err := s.vacate(ctx, tx, schema, replaced); err != nil {
 			return err
 		}
 		if err := fill(tx); err != nil {

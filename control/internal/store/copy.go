@@ -24,7 +24,7 @@ func (s *database) checkEmpty(ctx context.Context) error {
 	if err != nil {
 		return err
 	}
-	return empty(ctx, s.read, schema)
+	return empty(ctx, s.read, schema, nil)
 }
 
 // copyFrom fills this empty store from an SQLite store that nobody changes, completely or not at all. Both have to be migrated.
@@ -46,7 +46,7 @@ func (s *database) copyFrom(ctx context.Context, now time.Time, from *Store) err
 	others = slices.DeleteFunc(others, func(name string) bool { return slices.Contains(tables, name) || slices.Contains(uncopied, name) })
 	all := slices.Concat(tables, others)
 
-	return s.refill(ctx, now, schema, func(tx *sql.Tx) error {
+	return s.refill(ctx, now, schema, nil, func(tx *sql.Tx) error {
 		rows, out := io.Pipe()
 		var dumping errgroup.Group
 		dumping.Go(func() error { return out.CloseWithError(dumpAll(ctx, source, all, out)) })

@@ -102,6 +102,9 @@ func TestPostgres(t *testing.T) {
 	t.Run("circle", func(t *testing.T) { testCircle(t, open(t, server.Database())) })
 	t.Run("not compiled", func(t *testing.T) { testCompiled(t, open(t, server.Database())) })
 	t.Run("clock", func(t *testing.T) { testEarlier(t, open(t, server.Database())) })
+	t.Run("restore after a start", func(t *testing.T) {
+		testRestoreAfterAStart(t, func() *Store { return open(t, server.Copy(migrated)) })
+	})
 	t.Run("backup moves between databases", func(t *testing.T) {
 		testBackup(t, open(t, filepath.Join(t.TempDir(), "db")), open(t, server.Database()))
 		testBackup(t, open(t, server.Database()), open(t, filepath.Join(t.TempDir(), "db")))

@@ -79,7 +79,7 @@ func (r *restoration) fillStore(ctx context.Context) error {
 	case err == nil:
 		r.note("Whatever was changed since then is undone: withdrawn keys work again, and newer accounts, streams and keys are gone.")
 	case r.Store == postgres && strings.HasSuffix(err.Error(), "the store is not empty"):
-		r.note("The PostgreSQL database has data, and was left as it is. To return to the backup's data, restore with --postgres and an empty database.")
+		r.note("The PostgreSQL database has accounts or other data of yours, and was left as it is. To return to the backup's data, restore with --postgres and an empty database.")
 	case r.Store == postgres:
 		return fmt.Errorf("%w\nTo use another database than the backup's settings name, add --postgres or --postgres-file", err)
 	default:
