@@ -166,6 +166,21 @@ func TestBackupForAnotherUser(t *testing.T) {
 	m.fails(t, 1, "permission denied", "backup", dir+"/third", "--bin", dir)
 }
 
+func TestBackupWithRefusedSettings(t *testing.T) {
+	t.Parallel()
+	for settings, want := range map[string]string{"": "", "[hls]\nlimits.memroy = '1GB'": "up.toml:2:8: hls.limits.memroy: unknown key"} {
+		m, restored, file := &upMachine{dir: t.TempDir()}, &upMachine{dir: t.TempDir()}, filepath.Join(t.TempDir(), "backup")
+		testproc.Run(t, "tar", releasedFolder(m.dir))
+		m.writeSettings(t, settings)
+		for _, cmd := range []*exec.Cmd{m.command(t, "backup", file), restored.command(t, "restore", file)} {
+			out, err := cmd.CombinedOutput()
+			if err != nil || !strings.Contains(string(out), want) || strings.Contains(string(out), "will not start") != (want != "") {
+				t.Errorf("%s with %q: %v\n%s", cmd.Args[1], settings, err, out)
+			}
+		}
+	}
+}
+
 // The server starts on the new database before anybody restores it, and keeps running.
 func TestRestoreAfterPostgresIsLost(t *testing.T) {
 	t.Parallel()

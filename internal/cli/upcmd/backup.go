@@ -8,12 +8,15 @@ import (
 	"io/fs"
 	"os"
 	"path/filepath"
+	"strings"
 	"time"
 
 	"github.com/moqmesh/moqmesh/internal/cli"
 	"github.com/moqmesh/moqmesh/internal/fsutil"
 	"github.com/moqmesh/moqmesh/internal/text"
+	"github.com/moqmesh/moqmesh/internal/up"
 	"github.com/moqmesh/moqmesh/internal/up/backup"
+	"github.com/moqmesh/moqmesh/internal/up/state"
 )
 
 // Backup is "moqmesh backup".
@@ -82,8 +85,17 @@ func (l *backupLine) Run(ctx context.Context, std cli.Streams) error {
 	if err == nil {
 		tell(std.Err, "Backed up "+made.Folder+". The backup has all keys, so keep it secret.")
 		tell(std.Err, made.Notes...)
+		warnOfSettings(ctx, std.Err, l.options.Folder, "a service that is restored from this backup will not start until its settings are corrected")
 	}
 	return err
+}
+
+// warnOfSettings prints what would keep a service from starting with the settings of a folder.
+func warnOfSettings(ctx context.Context, to io.Writer, folder state.Folder, consequence string) {
+	if err := folder.AsOwner(func() error { return up.CheckSettings(ctx, folder) }); err != nil {
+		tell(to, "Warning: "+consequence+":")
+		tell(to, strings.Split(err.Error(), "\n")...)
+	}
 }
 
 // writeNew creates a file that only its owner can read, and that has its name only once it is whole.
@@ -150,5 +162,6 @@ func (l *restoreLine) Run(ctx context.Context, std cli.Streams) error {
 	tell(std.Out, fmt.Sprintf("Restored the backup of %s into %s.", restored.Created.Format(time.RFC3339), l.options.Folder))
 	tell(std.Out, restored.Notes...)
 	tell(std.Out, "Make sure that the original is off, and start the service with 'moqmesh up' or 'systemctl enable --now moqmesh-up'.")
+	warnOfSettings(ctx, std.Err, l.options.Folder, "the service will not start until you correct its settings")
 	return nil
 }
