@@ -2,11 +2,15 @@ package up
 
 import (
 	"cmp"
+	"context"
 	"errors"
 	"fmt"
 	"io/fs"
+	"net/http"
 	"os"
 	"path/filepath"
+	"slices"
+	"strings"
 
 	"github.com/moqmesh/moqmesh/internal/config"
 	"github.com/moqmesh/moqmesh/internal/up/confine"
@@ -14,11 +18,13 @@ import (
 
 const (
 	archiveFolderKey = "archive.folder"
-	// archiveNote names the folder outside the state folder in which the archive has last run. It is not in backups, since a
-	// restored server may well lack that disk.
-	archiveNote = "run/archive-folder"
-	// archiveMarker is in every folder that an archive has opened.
-	archiveMarker = "archive.lock"
+	// defaultArchiveFolder is relative to the state folder.
+	defaultArchiveFolder = "recordings"
+	// archiveNote names the folder in which the archive has last run, and archiveIDNote has that archive's identity. They are not
+	// in backups, since a restored server may well lack that disk.
+	archiveNote, archiveIDNote = "run/archive-folder", "run/archive-id"
+	// archiveMarker is in every folder that an archive has opened, and archiveIDFile has its identity.
+	archiveMarker, archiveIDFile = "archive.lock", "archive.id"
 )
 
 // ownArchiveFolder returns the folder that the settings choose for a server's recordings; "" = none.
@@ -30,11 +36,18 @@ func (p *layout) ownArchiveFolder() string {
 	return filepath.Clean(folder)
 }
 
-// checkArchive refuses a folder for recordings that has vanished, or that this process cannot write to.
+// archiveFolder returns the folder of a server's recordings.
+func (p *layout) archiveFolder() string {
+	return cmp.Or(p.ownArchiveFolder(), p.folder.Path(defaultArchiveFolder))
+}
+
+// checkArchive refuses a folder for recordings that lacks them, or that this process cannot write to.
 func (p *layout) checkArchive() (found config.Problems) {
+	var unwritable error
 	if folder := p.ownArchiveFolder(); folder != "" {
-		found.Add(archiveFolderKey, cmp.Or(p.archiveVanished(), confine.Self().Check(folder, true)))
+		unwritable = confine.Self().Check(folder, true)
 	}
+	found.Add(archiveFolderKey, cmp.Or(p.archiveVanished(), unwritable, p.archiveLeftBehind()))
 	return found
 }
 
@@ -51,13 +64,62 @@ func (p *layout) archiveVanished() error {
 	return fmt.Errorf("the recordings are no longer in %s: mount its disk. To start an empty archive there, delete %s", folder, p.folder.Path(archiveNote))
 }
 
+// archiveLeftBehind returns an error if the archive has recordings in the folder where it has last run, and the settings choose
+// one that is no copy of that.
+func (p *layout) archiveLeftBehind() error {
+	last, _ := p.folder.Read(archiveNote) // there may be no note
+	if last == "" || p.member != nil {
+		return nil
+	}
+	if !filepath.IsAbs(last) {
+		last = p.folder.Path(last)
+	}
+	next := p.archiveFolder()
+	if archiveID(last) == archiveID(next) || !hasRecordings(last) {
+		return nil
+	}
+	return fmt.Errorf("the recordings are in %s, and not in %s: stop the service, copy them with 'cp -a %[1]s/. %[2]s', and start it. To go on without them, delete %s",
+		last, next, p.folder.Path(archiveNote))
+}
+
+// archiveID returns the identity of the archive in a folder; "" = there is none.
+func archiveID(folder string) string {
+	id, _ := os.ReadFile(filepath.Join(folder, archiveIDFile))
+	return strings.TrimSpace(string(id))
+}
+
+// hasRecordings reports whether an archive has the folder of a broadcast, whose name has neither a dot nor the plus of lost+found.
+func hasRecordings(folder string) bool {
+	entries, _ := os.ReadDir(folder) // it may be gone
+	return slices.ContainsFunc(entries, func(e fs.DirEntry) bool { return e.IsDir() && !strings.ContainsAny(e.Name(), ".+") })
+}
+
 // noteArchive remembers the folder of recordings once the archive has opened it.
-func (m *machine) noteArchive() {
-	folder := m.current().ownArchiveFolder()
-	if _, err := os.Stat(filepath.Join(folder, archiveMarker)); folder == "" || err != nil {
+func (m *machine) noteArchive(ctx context.Context) {
+	p := m.current()
+	if _, err := os.Stat(filepath.Join(p.archiveFolder(), archiveMarker)); p.member != nil || err != nil {
 		return
 	}
-	if err := m.folder.Write(archiveNote, folder); err != nil {
+	noted := m.folder.Write(archiveNote, cmp.Or(p.ownArchiveFolder(), defaultArchiveFolder))
+	if err := errors.Join(noted, m.replaceArchive(ctx, archiveID(p.archiveFolder()))); err != nil && ctx.Err() == nil {
 		m.say("Warning: %v.", err)
 	}
+}
+
+// replaceArchive notes the identity of the archive. If this server has had another, it makes the API drop that one's recordings,
+// which would stay listed, and in part as live. After an error the next start or reload tries again.
+func (m *machine) replaceArchive(ctx context.Context, id string) error {
+	if id == "" { // the archive is still waiting for its bucket
+		return nil
+	}
+	if earlier, _ := m.folder.Read(archiveIDNote); earlier != "" && earlier != id { // there may be no note
+		api, err := m.folder.API()
+		if err == nil {
+			err = api.ForgetService(ctx, earlier, true)
+		}
+		if err != nil && statusOf(err) != http.StatusNotFound {
+			return fmt.Errorf("the API still lists the recordings of the earlier folder: %w", err)
+		}
+	}
+	return m.folder.Write(archiveIDNote, id)
 }

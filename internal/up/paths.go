@@ -130,7 +130,8 @@ func (s Settings) checkAccess(ctx context.Context, file string) (found config.Pr
 		}
 	}
 	if folder != "" {
-		found.Add(archiveFolderKey, (&layout{Settings: s, folder: folder}).archiveVanished())
+		p := &layout{Settings: s, folder: folder}
+		found.Add(archiveFolderKey, cmp.Or(p.archiveVanished(), p.archiveLeftBehind()))
 	}
 	return found
 }

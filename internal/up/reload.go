@@ -128,7 +128,7 @@ func (m *machine) reconfigure(ctx context.Context, flags map[string]string) (Cha
 		return Changes{}, m.rollBack(ctx, running, err)
 	}
 	m.record = record
-	m.noteArchive()
+	m.noteArchive(ctx)
 	for _, warning := range next.locate(next.checkChannels()) {
 		changes.Warnings = append(changes.Warnings, warning.Error()+"; "+warning.Later)
 	}

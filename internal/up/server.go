@@ -97,7 +97,7 @@ func (m *machine) announce(ctx context.Context, api *controlapi.Client, record s
 	for _, stage := range services {
 		late = errors.Join(late, stage.Await(ctx))
 	}
-	m.noteArchive()
+	m.noteArchive(ctx)
 	if m.awaitCertificate(ctx) != nil {
 		return
 	}
