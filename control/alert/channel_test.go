@@ -283,7 +283,7 @@ func TestFormats(t *testing.T) {
 		{Slack, gone, `{"text":"⚪ *publisher.gone* ` + "`tn_'\\u0026lt;!channel\\u0026gt;`" + `, last at east-origin at 19:18:06 UTC"}`},
 		{Slack, fleet.Alert{Type: fleet.PublisherBack, At: flapping.At, Scope: "tn_a", Node: "west-origin"}, `{"text":"🟢 *publisher.back* ` + "`tn_a`" + `, now at west-origin at 19:18:06 UTC"}`},
 		{Slack, region, `{"text":"🟢 *region.up* east at 19:18:06 UTC"}`},
-		{Slack, fleet.Alert{Type: fleet.StoreDown, At: flapping.At, Reason: "the disk of the store is full"}, `{"text":"🔴 *store.down* of the control API: nobody new is seated: the disk of the store is full at 19:18:06 UTC\nFree space on the store's disk, or bring PostgreSQL back."}`},
+		{Slack, fleet.Alert{Type: fleet.StoreDown, At: flapping.At, Reason: "the disk of the store is full"}, `{"text":"🔴 *store.down* of the control API: nobody new is seated: the disk of the store is full at 19:18:06 UTC\nFree space on the store's disk, or bring PostgreSQL back. If the store knows no accounts, restore a backup into it."}`},
 		{JSON, region, `{"type":"region.up","at":"2026-11-01T19:18:06Z","region":"east","severity":"critical"}`},
 	} {
 		if got, err := encode(tc.format, tc.alert); err != nil || string(got) != tc.want {

@@ -206,6 +206,16 @@ groups:
         annotations:
           summary: "{{ or $labels.node $labels.region \"fleet\" }}: a certificate expires soon"
           description: "Replace the certificate's files. No restart is needed."
+      - alert: ConditionCertificateUnusable
+        expr: max without (instance) (moqmesh_control_conditions{code="certificate.unusable"}) > 0
+        annotations:
+          summary: "{{ or $labels.node $labels.region \"fleet\" }}: a certificate's files have changed and cannot be used"
+          description: "Put a certificate for the same names and its key into the files, and let the program read them. No restart is needed, and until then one would fail."
+      - alert: ConditionNameLapsing
+        expr: max without (instance) (moqmesh_control_conditions{code="name.lapsing"}) > 0
+        annotations:
+          summary: "{{ or $labels.node $labels.region \"fleet\" }}: the certificate of an earlier name has not been renewed, so links with that name will break"
+          description: "Point the name at this machine again. Or drop it: set earlier_names in up.toml to the names that you keep, or to [], and reload."
       - alert: ConditionCredentialExpiring
         expr: max without (instance) (moqmesh_control_conditions{code="credential.expiring"}) > 0
         annotations:

@@ -32,6 +32,8 @@ const (
 	CertificateNotRenewed Code = "certificate.not_renewed" // the setting that names the certificate
 	CertificateExpiring   Code = "certificate.expiring"    // the setting that names the certificate
 	CertificateExpired    Code = "certificate.expired"     // the setting that names the certificate
+	CertificateUnusable   Code = "certificate.unusable"    // the setting that names the certificate
+	NameLapsing           Code = "name.lapsing"            // the earlier name
 	CredentialExpiring    Code = "credential.expiring"     // the setting that names the token or client certificate
 	DiskFilling           Code = "disk.filling"            // what the disk is for
 	DiskFull              Code = "disk.full"               // what the disk is for
@@ -90,7 +92,7 @@ var Kinds = []Kind{
 	{
 		Code: StoreDown, end: "store.up", Severity: Critical, Outage: true,
 		Summary: "the control API's store takes no changes, so no new viewer gets in",
-		Advice:  "Free space on the store's disk, or bring PostgreSQL back.",
+		Advice:  "Free space on the store's disk, or bring PostgreSQL back. If the store knows no accounts, restore a backup into it.",
 	},
 	{
 		Code: RegionDown, end: "region.up", Severity: Critical, Outage: true,
@@ -156,6 +158,16 @@ var Kinds = []Kind{
 		Code: CertificateExpiring, Severity: Warning,
 		Summary: "a certificate expires soon",
 		Advice:  "Replace the certificate's files. No restart is needed.",
+	},
+	{
+		Code: CertificateUnusable, Severity: Warning,
+		Summary: "a certificate's files have changed and cannot be used",
+		Advice:  "Put a certificate for the same names and its key into the files, and let the program read them. No restart is needed, and until then one would fail.",
+	},
+	{
+		Code: NameLapsing, Severity: Warning,
+		Summary: "the certificate of an earlier name has not been renewed, so links with that name will break",
+		Advice:  "Point the name at this machine again. Or drop it: set earlier_names in up.toml to the names that you keep, or to [], and reload.",
 	},
 	{
 		Code: CredentialExpiring, Severity: Warning,

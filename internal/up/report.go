@@ -11,11 +11,9 @@ import (
 	"github.com/moqmesh/moqmesh/internal/controlapi"
 	"github.com/moqmesh/moqmesh/internal/controlapi/apitypes"
 	"github.com/moqmesh/moqmesh/internal/diskspace"
-	"github.com/moqmesh/moqmesh/internal/service/expiry"
 	"github.com/moqmesh/moqmesh/internal/share/quota"
 	"github.com/moqmesh/moqmesh/internal/throttle"
 	"github.com/moqmesh/moqmesh/internal/timing"
-	"github.com/moqmesh/moqmesh/internal/up/plan"
 	"github.com/moqmesh/moqmesh/internal/up/state"
 )
 
@@ -32,7 +30,7 @@ func (m *machine) keepReporting(ctx context.Context, shortages *quota.Shortages)
 	var quietUntil time.Time
 	for now := range timing.Ticks(ctx, reportPeriod) {
 		report := apitypes.ServiceReport{Kind: apitypes.FrontService, Region: m.current().Region, Shortages: shortages.Recent(now)}
-		report.Report = expiry.Report(now, m.certs.Credentials()).Join(m.checkDisk(now, &disk)).Join(m.conditions.Report(now))
+		report.Report = m.current().certificateReport(now).Join(m.checkDisk(now, &disk)).Join(m.conditions.Report(now))
 		troubled := len(report.Shortages) > 0 || len(report.Conditions) > 0
 		var err error
 		switch {
@@ -63,8 +61,7 @@ func (m *machine) checkDisk(now time.Time, disk *diskspace.Watch) condition.Repo
 	}
 	report := disk.Report(now, space, 0)
 	if len(report.Conditions) > 0 && report.Conditions[0].Code == condition.DiskFilling && m.member == nil {
-		recordings, _ := m.current().layers()[plan.ArchivePart].Merged().Get("folder").(string)
-		if diskspace.Same(recordings, string(m.folder)) {
+		if diskspace.Same(m.current().archiveFolder(), string(m.folder)) {
 			report.Conditions = nil
 		}
 	}

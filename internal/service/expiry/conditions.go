@@ -10,6 +10,9 @@ import (
 // serverNotice is how long before the end of a server's certificate its operator is alerted. Somebody may have to buy the next.
 const serverNotice = 14 * 24 * time.Hour
 
+// replaceTime is how long a certificate and its key may fail to load, as while one has been replaced and the other has not.
+const replaceTime = 5 * time.Second
+
 // Report returns the conditions of a program's own credentials, one of each code for each setting, and the end of its first
 // server certificate.
 func Report(now time.Time, all []Credential) condition.Report {
@@ -25,6 +28,9 @@ func Report(now time.Time, all []Credential) condition.Report {
 		}
 		if code, detail := c.condition(now); code != "" {
 			raised.Raise(code, c.Key, detail)
+		}
+		if c.files.Err != nil && now.Sub(c.files.FailingSince) >= replaceTime {
+			raised.Raise(condition.CertificateUnusable, c.Key, c.files.Err.Error())
 		}
 	}
 	return raised.Report(now).Join(ends)
@@ -48,12 +54,17 @@ func (c Credential) condition(now time.Time) (code condition.Code, detail string
 		return condition.CertificateExpired, detail
 	case c.Failure != nil:
 		return condition.CertificateNotRenewed, detail
-	case c.managed && left < min(notice, life/12):
+	case c.Overdue(now):
 		return condition.CertificateNotRenewed, detail
 	case !c.managed && left < min(serverNotice, life/4):
 		return condition.CertificateExpiring, detail
 	}
 	return "", ""
+}
+
+// Overdue reports whether the credential is a certificate from an ACME authority that should have been renewed by now.
+func (c Credential) Overdue(now time.Time) bool {
+	return c.managed && c.NotAfter.Sub(now) < min(notice, c.NotAfter.Sub(c.NotBefore)/12)
 }
 
 // awaited reports whether the credential stands for a certificate that the ACME authority has failed to issue so far.

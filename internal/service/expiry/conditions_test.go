@@ -2,11 +2,13 @@ package expiry
 
 import (
 	"errors"
+	"os"
 	"testing"
 	"time"
 
 	"github.com/moqmesh/moqmesh/internal/certs"
 	"github.com/moqmesh/moqmesh/internal/condition"
+	"github.com/moqmesh/moqmesh/internal/test/testcert"
 )
 
 func TestConditionsOfCredentials(t *testing.T) {
@@ -40,5 +42,22 @@ func TestConditionsOfCredentials(t *testing.T) {
 		if got != c.want || c.Server && !r.CertificateEnd.Equal(c.NotAfter) {
 			t.Errorf("%s: %+v, want %q", name, r, c.want)
 		}
+	}
+}
+
+func TestClientCertificateWithoutItsKey(t *testing.T) {
+	ca := testcert.NewCA(t, "authority")
+	cert, key := ca.Client(t, "edge").Write(t, t.TempDir(), "client")
+	client, err := certs.NewClient(certs.ClientConfig{Cert: cert, Key: key})
+	if err != nil {
+		t.Fatal(err)
+	}
+	if err := errors.Join(client.Load(t.Context()), os.Remove(key)); err != nil {
+		t.Fatal(err)
+	}
+	failure := client.Load(t.Context())
+	got := Report(time.Now().Add(replaceTime), ClientCertificate(client)).Conditions
+	if len(got) != 1 || got[0].Code != condition.CertificateUnusable || got[0].Key != "connect.tls.cert" {
+		t.Errorf("after %v the conditions are %v", failure, got)
 	}
 }

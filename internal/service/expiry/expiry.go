@@ -13,6 +13,7 @@ import (
 
 	"github.com/moqmesh/moqmesh/internal/certs"
 	"github.com/moqmesh/moqmesh/internal/config"
+	"github.com/moqmesh/moqmesh/internal/source"
 	"github.com/moqmesh/moqmesh/internal/throttle"
 	"github.com/moqmesh/moqmesh/internal/timing"
 )
@@ -33,6 +34,8 @@ type Credential struct {
 	Server  bool  // whether the program's listeners present it
 	Failure error // why the ACME authority has issued no new one; nil = it was not asked in vain
 	managed bool  // whether it comes from that authority
+
+	files source.Status // of the certificate's and the key's files; zero = it has none
 }
 
 func (c Credential) kind() string {
@@ -84,6 +87,9 @@ func ServerCertificates(store *certs.Store, key string, files int, acmeKey strin
 			key = acmeKey
 		}
 		found = append(found, Credential{Key: key, Entry: entry, Server: true, managed: i >= files})
+		if i < files {
+			found[i].files = store.Files()
+		}
 	}
 	if failure := store.Failure(); failure != nil && managed > 0 {
 		if len(found) <= files {
@@ -99,7 +105,7 @@ func ServerCertificates(store *certs.Store, key string, files int, acmeKey strin
 // ClientCertificate returns the certificate that a program presents to relays, if it has one.
 func ClientCertificate(client *certs.Client) []Credential {
 	if entry, ok := client.Shown(); ok {
-		return []Credential{{Key: "connect.tls.cert", Entry: entry}}
+		return []Credential{{Key: "connect.tls.cert", Entry: entry, files: client.Files()}}
 	}
 	return nil
 }
