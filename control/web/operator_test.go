@@ -10,6 +10,14 @@ import (
 	"github.com/moqmesh/moqmesh/internal/fleet"
 )
 
+func TestSentenceHasOneStop(t *testing.T) {
+	for text, want := range map[string]string{"it is full": "It is full.", "it is full.": "It is full.", "did you mean port?": "Did you mean port?"} {
+		if got := sentence(text); got != want {
+			t.Errorf("got %q, want %q", got, want)
+		}
+	}
+}
+
 // fixedDesk has a fleet of the test's choice.
 type fixedDesk struct {
 	*fakeDesk

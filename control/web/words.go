@@ -116,7 +116,10 @@ func sentence(s string) string {
 	if second, _ := utf8.DecodeRuneInString(s[size:]); !unicode.IsUpper(second) && !strings.ContainsAny(word, "._/") {
 		s = string(unicode.ToUpper(first)) + s[size:]
 	}
-	return strings.TrimSuffix(s, ".") + "."
+	if strings.HasSuffix(s, ".") || strings.HasSuffix(s, "?") || strings.HasSuffix(s, "!") {
+		return s
+	}
+	return s + "."
 }
 
 // happened describes an event, to follow the relay's name.
