@@ -3,7 +3,6 @@
 package fleet
 
 import (
-	"context"
 	"encoding/json"
 	"fmt"
 	"io"
@@ -22,7 +21,6 @@ import (
 	"github.com/moqmesh/moqmesh/internal/test/testpack"
 	"github.com/moqmesh/moqmesh/internal/test/testproc"
 	"github.com/moqmesh/moqmesh/internal/test/testsend"
-	"github.com/moqmesh/moqmesh/internal/timing"
 	"github.com/moqmesh/moqmesh/relay/topology"
 )
 
@@ -147,27 +145,7 @@ func (f nearFleet) receiveWebhooks() (await func(want ...string)) {
 
 // sendSilence sends Opus to a WHIP endpoint until hangUp is called.
 func sendSilence(t *testing.T, url string) (hangUp func()) {
-	const period, samples = 20 * time.Millisecond, 960
-	call := testsend.DialWHIP(t, testsend.Post(t, url), &testpack.RTP{Codec: testpack.Opus})
-	ctx, cancel := context.WithCancel(t.Context())
-	var sending sync.WaitGroup
-	sending.Go(func() {
-		silence := testpack.Frame{Units: [][]byte{{0xf8, 0xff, 0xfe}}}
-		for range timing.Ticks(ctx, period) {
-			silence.PTS += samples
-			if err := call.Tracks[0].Write(silence); err != nil {
-				t.Error(err)
-				return
-			}
-		}
-	})
-	hangUp = func() {
-		cancel()
-		sending.Wait()
-		call.Close()
-	}
-	t.Cleanup(hangUp)
-	return hangUp
+	return testsend.DialWHIP(t, testsend.Post(t, url), &testpack.RTP{Codec: testpack.Opus}).SendSilence(t)
 }
 
 func (f nearFleet) awaitText(url, want string) {

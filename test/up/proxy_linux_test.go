@@ -16,7 +16,9 @@ import (
 	"github.com/moqmesh/moqmesh/internal/test/testbrowser"
 	"github.com/moqmesh/moqmesh/internal/test/testcert"
 	"github.com/moqmesh/moqmesh/internal/test/testnet"
+	"github.com/moqmesh/moqmesh/internal/test/testpack"
 	"github.com/moqmesh/moqmesh/internal/test/testproc"
+	"github.com/moqmesh/moqmesh/internal/test/testsend"
 	"github.com/moqmesh/moqmesh/internal/test/testtool"
 )
 
@@ -84,7 +86,7 @@ func testProxyRecipe(t *testing.T, configure func(*namedSite, *testnet.Host) *ex
 	s.awaitNextPart(m)
 	s.downloadClip(m)
 	encoder.Stop()
-	s.await("POST", m.Ingest.WHIP+"?cost=1", whipOffer(t), "Content-Type", "application/sdp")
+	s.publishOverWHIP(m)
 
 	guess := func(from *testnet.Host) int {
 		status, _ := s.request(from, "GET", m.API+"v1/streams", "", "Authorization", "Bearer ak_wrong")
@@ -104,6 +106,22 @@ func testProxyRecipe(t *testing.T, configure func(*namedSite, *testnet.Host) *ex
 	if log := golden.Read(t, m.dir+"/logs/ingest.log"); !regexp.MustCompile(`whip.*` + deskAddr + `|` + deskAddr + `.*whip`).MatchString(log) {
 		t.Errorf("the ingest's log lacks the address of the WHIP encoder:\n%s", log)
 	}
+}
+
+// publishOverWHIP sends audio from desk, to the address in the answer, and waits until a viewer gets it. The broadcast has a name of
+// its own, so that it need not wait for the end of an earlier one.
+func (s *namedSite) publishOverWHIP(m *upMachine) {
+	t := s.t
+	var publisher struct{ Token string }
+	issued := s.await("POST", m.API+"v1/tokens/publisher", `{"stream": "`+m.Stream+`"}`, "Authorization", "Bearer "+m.AccountKey, "Content-Type", "application/json")
+	must(t, json.Unmarshal([]byte(issued), &publisher))
+	exchange := func(offer string) (string, error) {
+		address := m.API + "whip/tn_" + strings.Split(m.AccountKey, "_")[1] + "/live/call"
+		return s.await("POST", address, offer, "Authorization", "Bearer "+publisher.Token, "Content-Type", "application/sdp"), nil
+	}
+	hangUp := testsend.DialWHIPFrom(t, s.desk.ListenUDP(t), exchange, &testpack.RTP{Codec: testpack.Opus}).SendSilence(t)
+	defer hangUp()
+	s.watch(m, "moqt", m.Relay, "--name", "live/call", "--track", "audio")
 }
 
 // playInChromium opens the printed link, and again after UDP has been closed.
@@ -222,9 +240,7 @@ func TestMappedPortsOnABareAddress(t *testing.T) {
 		s.watch(m, "wss", m.Relay)
 		encoder.Stop()
 	}
-	if answer := s.await("POST", m.Ingest.WHIP+"?cost=1", whipOffer(t), "Content-Type", "application/sdp"); !strings.Contains(answer, liveAddr+" 18889 ") {
-		t.Errorf("WHIP does not offer the mapped port:\n%s", answer)
-	}
+	s.publishOverWHIP(m)
 	testproc.Terminate(t, m.Process)
 	wantViewerAddresses(t, m, "relay", "hls") // nobody is trusted to name another
 	if log := golden.Read(t, m.LogPath); strings.Contains(log, "expires") {

@@ -189,10 +189,11 @@ func (s *namedSite) stream(m *upMachine, format, address string) *testproc.Proce
 }
 
 // watch reads some frames from a relay, whose certificate it verifies. The scheme chooses the transport: moqt or wss.
-func (s *namedSite) watch(m *upMachine, scheme, relay string) {
+func (s *namedSite) watch(m *upMachine, scheme, relay string, flags ...string) {
 	s.t.Helper()
 	testproc.Eventually(s.t, "frames from "+relay+" over "+scheme, func() error {
 		cmd := m.watchAt(s.t, strings.Replace(relay, "https", scheme, 1), "--count", "10", "--tls-insecure=false", "--timeout", "10s")
+		cmd.Args = append(cmd.Args, flags...)
 		if out, err := s.on(s.desk, cmd).CombinedOutput(); err != nil {
 			return fmt.Errorf("%w: %s", err, out)
 		}

@@ -127,6 +127,22 @@ func (h *Host) ListenAt(t testing.TB, ip string) (ln net.Listener) {
 	return ln
 }
 
+// ListenUDP opens a UDP port of the host until the test ends.
+func (h *Host) ListenUDP(t testing.TB) (conn net.PacketConn) {
+	t.Helper()
+	var err error
+	elsewhere(func() {
+		if err = h.enter(); err == nil {
+			conn, err = net.ListenPacket("udp", net.JoinHostPort(h.Addr, "0"))
+		}
+	})
+	if err != nil {
+		t.Fatal(err)
+	}
+	t.Cleanup(func() { _ = conn.Close() })
+	return conn
+}
+
 // enter moves the thread to the host: sockets stay where they were made.
 func (h *Host) enter() error { return unix.Setns(int(h.ns.Fd()), unix.CLONE_NEWNET) }
 

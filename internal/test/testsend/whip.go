@@ -1,12 +1,15 @@
 package testsend
 
 import (
+	"context"
 	"fmt"
 	"io"
 	"net"
 	"net/http"
 	"strings"
+	"sync"
 	"testing"
+	"time"
 
 	"github.com/pion/ice/v4"
 	"github.com/pion/interceptor"
@@ -15,6 +18,7 @@ import (
 
 	"github.com/moqmesh/moqmesh/internal/test/testpack"
 	"github.com/moqmesh/moqmesh/internal/test/testproc"
+	"github.com/moqmesh/moqmesh/internal/timing"
 )
 
 // WHIP is an encoder of H.264 and Opus. It ignores requests for key frames and repeats.
@@ -47,16 +51,31 @@ func Post(t testing.TB, url string) func(offer string) (string, error) {
 // DialWHIP returns once the call is connected. It ends with the test.
 func DialWHIP(t *testing.T, exchange func(offer string) (string, error), streams ...*testpack.RTP) *WHIP {
 	t.Helper()
+	var settings webrtc.SettingEngine
+	settings.SetIncludeLoopbackCandidate(true)
+	settings.SetIPFilter(net.IP.IsLoopback)
+	settings.SetRemoteIPFilter(net.IP.IsLoopback)
+	return dialWHIP(t, settings, exchange, streams)
+}
+
+// DialWHIPFrom is [DialWHIP] with the only socket to use, such as one in a network namespace.
+func DialWHIPFrom(t *testing.T, socket net.PacketConn, exchange func(offer string) (string, error), streams ...*testpack.RTP) *WHIP {
+	t.Helper()
+	mux := ice.NewUDPMuxDefault(ice.UDPMuxParams{UDPConn: socket})
+	t.Cleanup(func() { _ = mux.Close() })
+	var settings webrtc.SettingEngine
+	settings.SetICEUDPMux(mux)
+	return dialWHIP(t, settings, exchange, streams)
+}
+
+func dialWHIP(t *testing.T, settings webrtc.SettingEngine, exchange func(offer string) (string, error), streams []*testpack.RTP) *WHIP {
+	t.Helper()
 	must := func(err error) {
 		t.Helper()
 		if err != nil {
 			t.Fatal(err)
 		}
 	}
-	var settings webrtc.SettingEngine
-	settings.SetIncludeLoopbackCandidate(true)
-	settings.SetIPFilter(net.IP.IsLoopback)
-	settings.SetRemoteIPFilter(net.IP.IsLoopback)
 	settings.SetICEMulticastDNSMode(ice.MulticastDNSModeDisabled)
 	pc, err := webrtc.NewAPI(webrtc.WithSettingEngine(settings), webrtc.WithInterceptorRegistry(new(interceptor.Registry))).NewPeerConnection(webrtc.Configuration{})
 	must(err)
@@ -87,6 +106,30 @@ func DialWHIP(t *testing.T, exchange func(offer string) (string, error), streams
 		return nil
 	})
 	return w
+}
+
+// SendSilence sends Opus on the first track until hangUp is called, or the test ends.
+func (w *WHIP) SendSilence(t *testing.T) (hangUp func()) {
+	const period, samples = 20 * time.Millisecond, 960
+	ctx, cancel := context.WithCancel(t.Context())
+	var sending sync.WaitGroup
+	sending.Go(func() {
+		silence := testpack.Frame{Units: [][]byte{{0xf8, 0xff, 0xfe}}}
+		for range timing.Ticks(ctx, period) {
+			silence.PTS += samples
+			if err := w.Tracks[0].Write(silence); err != nil {
+				t.Error(err)
+				return
+			}
+		}
+	})
+	hangUp = func() {
+		cancel()
+		sending.Wait()
+		w.Close()
+	}
+	t.Cleanup(hangUp)
+	return hangUp
 }
 
 // Close hangs up, without a DELETE request.
