@@ -15,7 +15,7 @@ import (
 // addressProfile is the only profile under which Let's Encrypt issues certificates for IP addresses.
 const addressProfile = "shortlived"
 
-// profile returns the profile to name in an order; "" = the authority chooses. A client must not name one that the directory
+// profile returns the profile to name in an order; "" = the authority chooses. A client should not name one that the directory
 // does not advertise (draft-ietf-acme-profiles, section 4), so other authorities get no default.
 func (m *Manager) profile(ctx context.Context, c *acmez.Client, name string) (string, error) {
 	if m.cfg.Profile != "" || !certs.IsAddress(name) {
