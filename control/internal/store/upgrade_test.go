@@ -118,7 +118,8 @@ func TestReleasedSchemas(t *testing.T) {
 				s, err := Open(empty())
 				must(t, err)
 				if name == "postgres.jsonl" {
-					must(t, s.Migrate(t.Context())) // as by hand, before the restore
+					must(t, s.Migrate(t.Context())) // as by an API that starts before the restore
+					runAPIOn(t, s, "new")
 				}
 				backup := golden.Read(t, dir+name)
 				must(t, s.Restore(t.Context(), noon, strings.NewReader(backup)))
