@@ -37,9 +37,9 @@ const (
 // hlsResumeFile is where the HLS server leaves its live playlists to its next process.
 const hlsResumeFile = "run/hls.resume"
 
-// forgetPlaylists deletes the media that the HLS server has left when the whole service stops, which ends all broadcasts.
+// forgetPlaylists deletes the media that the HLS server has left at a stop of the whole service, which ends all broadcasts.
 func (m *machine) forgetPlaylists() {
-	_ = os.Remove(m.folder.Path(hlsResumeFile)) // there is none without viewers, and the next start ignores an old one
+	_ = os.Remove(m.folder.Path(hlsResumeFile)) // there is none without viewers
 }
 
 // restartParts brings all parts to the current layout. A reload stops at the first part that does not start. An upgrade goes on,

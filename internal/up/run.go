@@ -157,6 +157,9 @@ func (m *machine) run(ctx context.Context) error {
 			return &echo{to: m.options.Notices, part: p.File, all: m.options.Verbose, started: &m.started}
 		},
 	}
+	if m.inherited == nil { // the parts of a service that was killed stop in order
+		m.forgetPlaylists()
+	}
 	defer m.forgetPlaylists()
 	defer m.runner.Stop()
 	var background sync.WaitGroup
