@@ -122,7 +122,7 @@ func TestReloadDisturbsOnlyThePartsConcerned(t *testing.T) {
 		t.Fatalf("the API is at %s, want the port %s", m.API, port)
 	}
 	m.stream(t)
-	testproc.Run(t, "at the new port", m.watchAt(t, m.Relay, "--count", "10"))
+	m.awaitFrames(t)
 }
 
 func TestFailedReloadKeepsAMovedStore(t *testing.T) {

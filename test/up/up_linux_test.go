@@ -136,6 +136,18 @@ func (m *upMachine) watchAt(t *testing.T, relay string, args ...string) *exec.Cm
 	return exec.Command(testproc.Program(t, "moqmesh"), append([]string{"subscribe", relay + scope, "--tls-insecure", "--jwt", jwt, "--name", "live", "--track", "video", "--json"}, args...)...)
 }
 
+// awaitFrames waits until a viewer gets frames over QUIC. A playlist outlasts a restart, so after one [upMachine.stream] can return
+// before its encoder has sent any.
+func (m *upMachine) awaitFrames(t *testing.T) {
+	t.Helper()
+	testproc.Eventually(t, "frames over QUIC", func() error {
+		if out, err := m.watchAt(t, m.Relay, "--count", "10", "--timeout", "10s").CombinedOutput(); err != nil {
+			return fmt.Errorf("%w: %s", err, out)
+		}
+		return nil
+	})
+}
+
 // clipFrames returns the number of frames in the first recording.
 func (m *upMachine) clipFrames(t *testing.T) (int, error) {
 	api := m.api(m.AccountKey)
@@ -224,7 +236,7 @@ func TestUpSurvivesKills(t *testing.T) {
 	}
 	m.Watch = first.Watch
 	m.stream(t)
-	testproc.Run(t, "over QUIC", m.watchAt(t, m.Relay, "--count", "10"))
+	m.awaitFrames(t)
 	m.awaitClip(t, frames)
 	m.awaitViewerSessions(t, 2)
 	testproc.Run(t, "two seats", m.command(t, "stream", "change", "live", "--seats", "2", "--public"))
