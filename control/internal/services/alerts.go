@@ -28,7 +28,9 @@ func isFailure(a fleet.Alert) bool {
 func (w *Alerts) Judge(now time.Time, all []fleet.Service, unrecorded string) (due []fleet.Alert) {
 	observe := func(a fleet.Alert) {
 		last := w.last[a.Subject()]
-		if isFailure(a) != isFailure(last) && (isFailure(a) || now.Sub(last.At).Abs() >= fleet.Quiet) {
+		begins := isFailure(a) && (!isFailure(last) || w.predatesRestore(last))
+		ends := !isFailure(a) && isFailure(last) && now.Sub(last.At).Abs() >= fleet.Quiet
+		if begins || ends {
 			due = append(due, w.raise(now, a))
 		}
 	}
@@ -55,6 +57,12 @@ func (w *Alerts) Judge(now time.Time, all []fleet.Service, unrecorded string) (d
 		observe(fleet.Alert{Type: fleet.RecordingMissing, Streams: unrecorded, Reason: "live, but not being recorded"})
 	}
 	return due
+}
+
+// predatesRestore reports whether an alert comes from the backup that the store was restored from. Its end may have been sent
+// since, so a failure that holds is reported again. The number tells, since times are rounded.
+func (w *Alerts) predatesRestore(a fleet.Alert) bool {
+	return !w.Restored.IsZero() && a.Seq < uint64(w.Restored.Unix())
 }
 
 func (w *Alerts) raise(now time.Time, a fleet.Alert) fleet.Alert {

@@ -44,6 +44,9 @@ func (w *Alerts) JudgeConditions(now time.Time, reported []fleet.Raised, complet
 		}
 		switch a := c.Alert(); {
 		case isFailure(w.last[a.Subject()]):
+			if w.predatesRestore(w.last[a.Subject()]) {
+				due = append(due, w.raise(now, a))
+			}
 		case active >= limit:
 			waiting++
 		default:
