@@ -107,17 +107,21 @@ func (s Settings) checkAccess(ctx context.Context, file string) (found config.Pr
 	}
 	report := func(p namedPath, err error, later string) {
 		provided := errors.Is(err, fs.ErrNotExist) && strings.HasPrefix(p.path, "/run/credentials/")
-		if p.ofChannel() {
-			later = cmp.Or(later, withoutChannel)
+		if err == nil || provided {
+			return
 		}
-		if err != nil && !provided {
-			found = append(found, config.Problem{Key: p.key, Text: err.Error(), Later: later})
+		problem := config.Problem{Key: p.key, Text: err.Error(), Later: later}
+		if p.ofChannel() && later == "" {
+			problem.Text += "; " + withoutChannel
 		}
+		found = append(found, problem)
 	}
 	for _, p := range s.paths() {
 		switch {
 		case !filepath.IsAbs(p.path) && isUnits && unit.InUse:
 			report(p, errRelative, "")
+		case !filepath.IsAbs(p.path) && asOwner(p) != nil:
+			report(p, asOwner(p), "")
 		case !filepath.IsAbs(p.path):
 			report(p, errRelative, "it works only if you start the service in the right folder")
 		case p.path == exampleFolder.Path("acme"): // the default

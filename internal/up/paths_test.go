@@ -25,7 +25,7 @@ func TestPathsHaveToBeAbsolute(t *testing.T) {
 
 // A settings file of 0.4.0 may name its files from the folder in which the service is started.
 func TestRelativeFileIsOnlyAWarning(t *testing.T) {
-	s := Settings{Cert: "a.crt"}
+	s := Settings{Cert: "paths.go"} // any file in the working directory
 	found := s.checkAccess(t.Context(), t.TempDir()+"/up.toml")
 	if len(found) != 1 || found[0].Key != "tls.cert" || found[0].Later == "" || s.checkAbsolute() != nil {
 		t.Errorf("the check finds %+v, and a start %v", found, s.checkAbsolute())
