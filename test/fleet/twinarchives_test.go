@@ -62,6 +62,10 @@ func startTwinSites(t *testing.T) *twinSites {
 	}))
 	t.Cleanup(hook.Close)
 	f.Call(t, "POST", "/v1/webhooks", f.Account, controlapi.Fields{"url": hook.URL})
+	if testtool.Long { // which judges the length of the show
+		// A broadcast that appears in an archive's first two seconds may be older than the stream, so nothing earlier is fetched of it.
+		time.Sleep(4 * time.Second)
+	}
 	return w
 }
 

@@ -88,7 +88,7 @@ func (s *twinSite) returnEarly() (recorded time.Duration) {
 	for _, turn := range [][2]*twinHost{{s.a, s.b}, {s.b, s.a}} {
 		lost, left := turn[0], turn[1]
 		s.awaitClip(left, time.Since(began))
-		s.awaitAt(lost, s.a.HLS) // its HLS server subscribes before its archive, and only to the newest group
+		s.awaitAt(lost, s.a.HLS) // so that its HLS server may subscribe before its archive
 		lost.cut()
 		cutAt := time.Now()
 		encoder.Kill()
