@@ -32,7 +32,8 @@ func Write(name string, now time.Time, streams []Stream) error {
 	out := gob.NewEncoder(f)
 	for _, s := range streams {
 		e := entry{Format: format, Written: now, Media: s.takeMedia()}
-		if e.Stream, err = json.Marshal(s); err == nil {
+		e.Stream, err = json.Marshal(s)
+		if err == nil {
 			err = out.Encode(e)
 		}
 		if err != nil {
