@@ -7,7 +7,14 @@ import (
 	"os"
 	"reflect"
 	"sync"
+	"time"
+
+	"github.com/moqmesh/moqmesh/internal/up/parts"
 )
+
+// askAgainAfter is how long a front that stops lets HLS requests wait. It is well within the second for which it keeps their
+// connections.
+const askAgainAfter = 300 * time.Millisecond
 
 // runningFront is the server on the public TCP port. It is replaced when its settings change.
 type runningFront struct {
@@ -99,10 +106,13 @@ func (m *machine) startFront(ctx context.Context) error {
 		}
 	})
 	ended := make(chan error, 1)
-	running.Go(func() { ended <- front.serveFront(ctx, m.withHealth(http.HandlerFunc(m.route)), &f.port) })
+	leaving, leave := context.WithCancel(context.WithoutCancel(ctx))
+	handler := parts.AskAgain(leaving, "/hls/", m.withHealth(http.HandlerFunc(m.route)))
+	running.Go(func() { ended <- front.serveFront(ctx, handler, &f.port) })
 	f.layout = p
 	f.stop = func() {
 		cancel()
+		time.AfterFunc(askAgainAfter, leave)
 		running.Wait()
 	}
 	select {
