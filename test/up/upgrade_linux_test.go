@@ -83,8 +83,8 @@ func (m *upMachine) wantNoAlerts(t *testing.T) {
 
 const pagePlayer = `document.querySelector("moq-player")`
 
+// TestUpgradeOnTheAir runs alone: the transcoder's ffmpeg has a low priority, and starves beside other servers.
 func TestUpgradeOnTheAir(t *testing.T) {
-	testtool.ParallelUnlessLong(t)
 	m, member := newUpMachine(t), newUpMachine(t)
 	m.bin = copyPrograms(t)
 	m.start(t, append([]string{"up"}, m.ports...)...)
