@@ -14,15 +14,15 @@ import (
 
 	"github.com/moqmesh/moqmesh/internal/config"
 	"github.com/moqmesh/moqmesh/internal/up/confine"
+	"github.com/moqmesh/moqmesh/internal/up/state"
 )
 
 const (
 	archiveFolderKey = "archive.folder"
 	// defaultArchiveFolder is relative to the state folder.
 	defaultArchiveFolder = "recordings"
-	// archiveNote names the folder in which the archive has last run, and archiveIDNote has that archive's identity. They are not
-	// in backups, since a restored server may well lack that disk.
-	archiveNote, archiveIDNote = "run/archive-folder", "run/archive-id"
+	// archiveIDNote has the identity of the archive that [state.ArchiveNote] names. It is not in backups either.
+	archiveIDNote = "run/archive-id"
 	// archiveMarker is in every folder that an archive has opened, and archiveIDFile has its identity.
 	archiveMarker, archiveIDFile = "archive.lock", "archive.id"
 )
@@ -51,35 +51,38 @@ func (p *layout) checkArchive() (found config.Problems) {
 	return found
 }
 
+// checkRecordings refuses a folder for recordings that lacks them, whoever asks.
+func (p *layout) checkRecordings() (found config.Problems) {
+	found.Add(archiveFolderKey, cmp.Or(p.archiveVanished(), p.archiveLeftBehind()))
+	return found
+}
+
 // archiveVanished returns an error if the folder has held the archive and no longer does. An empty one would start in its place, fill
 // the wrong disk, and report to the API that all recordings are gone.
 func (p *layout) archiveVanished() error {
 	folder := p.ownArchiveFolder()
-	if noted, _ := p.folder.Read(archiveNote); folder == "" || noted != folder { // there may be no note
+	if noted, _ := p.folder.Read(state.ArchiveNote); folder == "" || noted != folder { // there may be no note
 		return nil
 	}
 	if _, err := os.Stat(filepath.Join(folder, archiveMarker)); !errors.Is(err, fs.ErrNotExist) {
 		return nil
 	}
-	return fmt.Errorf("the recordings are no longer in %s: mount its disk. To start an empty archive there, delete %s", folder, p.folder.Path(archiveNote))
+	return fmt.Errorf("the recordings are no longer in %s: mount its disk. To start an empty archive there, delete %s", folder, p.folder.Path(state.ArchiveNote))
 }
 
 // archiveLeftBehind returns an error if the archive has recordings in the folder where it has last run, and the settings choose
 // one that is no copy of that.
 func (p *layout) archiveLeftBehind() error {
-	last, _ := p.folder.Read(archiveNote) // there may be no note
+	last := p.folder.LastArchiveFolder()
 	if last == "" || p.member != nil {
 		return nil
-	}
-	if !filepath.IsAbs(last) {
-		last = p.folder.Path(last)
 	}
 	next := p.archiveFolder()
 	if archiveID(last) == archiveID(next) || !hasRecordings(last) {
 		return nil
 	}
 	return fmt.Errorf("the recordings are in %s, and not in %s: stop the service, copy them with 'cp -a %[1]s/. %[2]s', and start it. To go on without them, delete %s",
-		last, next, p.folder.Path(archiveNote))
+		last, next, p.folder.Path(state.ArchiveNote))
 }
 
 // archiveID returns the identity of the archive in a folder; "" = there is none.
@@ -100,7 +103,7 @@ func (m *machine) noteArchive(ctx context.Context) {
 	if _, err := os.Stat(filepath.Join(p.archiveFolder(), archiveMarker)); p.member != nil || err != nil {
 		return
 	}
-	noted := m.folder.Write(archiveNote, cmp.Or(p.ownArchiveFolder(), defaultArchiveFolder))
+	noted := m.folder.Write(state.ArchiveNote, cmp.Or(p.ownArchiveFolder(), defaultArchiveFolder))
 	if err := errors.Join(noted, m.replaceArchive(ctx, archiveID(p.archiveFolder()))); err != nil && ctx.Err() == nil {
 		m.say("Warning: %v.", err)
 	}

@@ -1,7 +1,6 @@
 package up
 
 import (
-	"cmp"
 	"context"
 	"errors"
 	"io/fs"
@@ -135,7 +134,7 @@ func (s Settings) checkAccess(ctx context.Context, file string) (found config.Pr
 	}
 	if folder != "" {
 		p := &layout{Settings: s, folder: folder}
-		found.Add(archiveFolderKey, cmp.Or(p.archiveVanished(), p.archiveLeftBehind()))
+		found = append(found, p.checkRecordings()...)
 	}
 	return found
 }

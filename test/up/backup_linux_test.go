@@ -11,6 +11,7 @@ import (
 	"os"
 	"os/exec"
 	"path/filepath"
+	"slices"
 	"strings"
 	"syscall"
 	"testing"
@@ -179,6 +180,35 @@ func TestBackupWithRefusedSettings(t *testing.T) {
 			}
 		}
 	}
+}
+
+func TestBackupWithRefusedArchiveFolder(t *testing.T) {
+	t.Parallel()
+	m, restored, file := &upMachine{dir: t.TempDir()}, &upMachine{dir: t.TempDir()}, filepath.Join(t.TempDir(), "backup")
+	testproc.Run(t, "tar", releasedFolder(m.dir))
+	must(t, os.MkdirAll(m.dir+"/run", 0o700))
+	must(t, os.WriteFile(m.dir+"/run/archive-folder", []byte("recordings\n"), 0o600))
+	m.writeSettings(t, fmt.Sprintf("archive.folder = %q", t.TempDir()))
+	out, err := m.command(t, "backup", file, "--recordings").CombinedOutput()
+	if err != nil || !strings.Contains(string(out), "archive.folder: the recordings are in "+m.dir+"/recordings") {
+		t.Errorf("the backup does not warn: %v\n%s", err, out)
+	}
+	testproc.Run(t, "restore", restored.command(t, "restore", file))
+	const inBroadcasts = "recordings/*/*"
+	want, _ := fs.Glob(os.DirFS(m.dir), inBroadcasts) // the pattern is well-formed
+	got, _ := fs.Glob(os.DirFS(restored.dir), inBroadcasts)
+	if len(want) == 0 || !slices.Equal(got, want) {
+		t.Errorf("the restored recordings are %q, want %q", got, want)
+	}
+}
+
+func TestBackupNamesTheMistakeThatHidesTheDatabase(t *testing.T) {
+	t.Parallel()
+	m := &upMachine{dir: t.TempDir()}
+	testproc.Run(t, "tar", releasedFolder(m.dir))
+	must(t, os.Remove(m.dir+"/control.db"))
+	m.writeSettings(t, "[control]\nstor_file = '/etc/postgres.url'")
+	m.fails(t, 1, "up.toml:2:1: control.stor_file: unknown key", "backup", filepath.Join(t.TempDir(), "backup"))
 }
 
 // The server starts on the new database before anybody restores it, and keeps running.

@@ -70,6 +70,9 @@ func (l *backupLine) Run(ctx context.Context, std cli.Streams) error {
 	create := func(to io.Writer) error {
 		return l.options.Folder.AsOwner(func() (err error) {
 			made, err = backup.Create(ctx, l.options, to)
+			if errors.Is(err, backup.ErrNoDatabase) { // its key may be mistyped
+				return errors.Join(err, up.CheckSettings(ctx, l.options.Folder))
+			}
 			return err
 		})
 	}
@@ -85,7 +88,7 @@ func (l *backupLine) Run(ctx context.Context, std cli.Streams) error {
 	if err == nil {
 		tell(std.Err, "Backed up "+made.Folder+". The backup has all keys, so keep it secret.")
 		tell(std.Err, made.Notes...)
-		warnOfSettings(ctx, std.Err, l.options.Folder, "a service that is restored from this backup will not start until its settings are corrected")
+		warnOfSettings(ctx, std.Err, l.options.Folder, "the service will not start with its present settings, which are also those in the backup")
 	}
 	return err
 }

@@ -3,6 +3,7 @@ package backup
 import (
 	"cmp"
 	"errors"
+	"fmt"
 	"iter"
 	"maps"
 	"path/filepath"
@@ -38,7 +39,12 @@ func (s settings) text(key string) string {
 	return value
 }
 
+// archiveFolder returns the folder that has the recordings. That is the one in which the archive has last run, if it is still
+// there: the settings may name one that the server has refused, or has yet to take up.
 func (s settings) archiveFolder() string {
+	if last := s.folder.LastArchiveFolder(); last != "" && archiveID(last) != "" {
+		return last
+	}
 	return cmp.Or(s.text(archiveKey), s.folder.Path(recordingsDir))
 }
 
@@ -71,6 +77,9 @@ func (s settings) paths() iter.Seq2[string, string] {
 // isProgram reports whether a setting names ffmpeg or what it needs, which belong to the machine.
 func isProgram(key string) bool { return strings.HasPrefix(key, "transcode.ffmpeg.") }
 
+// ErrNoDatabase is the reason why the store of a server without a file for it cannot be found.
+var ErrNoDatabase = errors.New("the settings name no database")
+
 // postgresURL returns the database that the settings name.
 func (s settings) postgresURL() (string, error) {
 	if file := s.text("control.store_file"); file != "" {
@@ -80,7 +89,7 @@ func (s settings) postgresURL() (string, error) {
 	if url := s.text("control.store"); url != "" {
 		return url, nil
 	}
-	return "", errors.New(s.folder.Path(state.Store) + " is missing, and the settings name no database")
+	return "", fmt.Errorf("%s is missing, and %w", s.folder.Path(state.Store), ErrNoDatabase)
 }
 
 // within returns the name of a file relative to a folder, and whether it is inside.
