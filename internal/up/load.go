@@ -50,12 +50,7 @@ func load(o Options) (state.Record, *layout, error) {
 	maps.DeleteFunc(flags, func(_, value string) bool { return value == "" })
 	record.Flags = flags
 
-	var args []string
-	for _, name := range slices.Sorted(maps.Keys(flags)) {
-		if name != "config" {
-			args = append(args, "--"+name+"="+flags[name])
-		}
-	}
+	args := settingFlags(flags)
 	if flags["config"] != "" {
 		args = append(args, flags["config"])
 	} else if o.Folder.Has(state.SettingsFile) {
@@ -85,8 +80,19 @@ func load(o Options) (state.Record, *layout, error) {
 	return record, p, err
 }
 
+// settingFlags returns the flags of a record as arguments, without the one that names the settings file.
+func settingFlags(flags map[string]string) (args []string) {
+	for _, name := range slices.Sorted(maps.Keys(flags)) {
+		if name != state.ConfigFlag {
+			args = append(args, "--"+name+"="+flags[name])
+		}
+	}
+	return args
+}
+
+func noVariables(string) (string, bool) { return "", false }
+
 func overriding(flags map[string]string, file string) (found []string) {
-	noVariables := func(string) (string, bool) { return "", false }
 	_, report, _ := Schema.Load(config.Sources{Args: []string{file}, Env: noVariables, ReadFile: config.ReadFile}, nil) // load reports its mistakes
 	for _, key := range Schema.Keys() {
 		if _, inFile := report.Origins[key.Name]; inFile && flags[key.Flag] != "" {
@@ -120,9 +126,30 @@ func exampleServer(s Settings, folder state.Folder) map[string]plan.Layers {
 // exampleFolder stands for the state folder in settings that are only checked.
 const exampleFolder state.Folder = "/"
 
-// Checker lets "moqmesh check" validate a settings file.
+// addRememberedFlags lays the flags of the state folder that uses a settings file over the settings, as a start does. It reports
+// whether such a folder is known.
+func (s *Settings) addRememberedFlags(file string) bool {
+	folder := folderOf(file)
+	if folder == "" {
+		return false
+	}
+	record, err := folder.Load()
+	if err != nil || record.Format == 0 { // it belongs to another user, or the service has never run
+		return false
+	}
+	args := append(settingFlags(record.Flags), "--", file)
+	merged, report, _ := Schema.Load(config.Sources{Args: args, Env: noVariables, ReadFile: config.ReadFile}, nil) // the caller reports the file's mistakes
+	if report.Unread {
+		return false
+	}
+	*s = merged
+	return true
+}
+
+// Checker lets "moqmesh check" validate a settings file, together with the flags that its state folder remembers.
 func Checker() service.Checker {
-	var file string // that is being checked
+	var file string  // that is being checked
+	var settled bool // whether its settings are valid, and have the name with which the service starts
 	return service.Settings[Settings]{
 		Schema: Schema, What: "moqmesh up",
 		Validate: func(s *Settings, r *config.Report) config.Problems {
@@ -130,13 +157,19 @@ func Checker() service.Checker {
 			if len(r.Origins) == 0 && filepath.Base(r.File) != state.SettingsFile { // or every empty file would be taken for ours
 				return config.Problems{{Text: "no settings"}}
 			}
+			nameKnown := s.addRememberedFlags(file)
 			if s.Name == "" && s.PublicURL == "" { // it may be on the command line
-				s.Name = "live.example.com"
+				s.Name, nameKnown = "live.example.com", false
 			}
-			return (&layout{folder: exampleFolder}).take(s)
+			found := (&layout{folder: exampleFolder}).take(s)
+			settled = nameKnown && len(found) == 0
+			return found
 		},
 		Check: func(ctx context.Context, s Settings) config.Problems {
 			found := s.checkAccess(ctx, file)
+			if settled {
+				found.Add("", (&layout{Settings: s}).checkOwnCertificate(ctx))
+			}
 			for _, p := range checkFiles(ctx, exampleServer(s, exampleFolder)) {
 				if !slices.ContainsFunc(found, func(known config.Problem) bool { return known.Key == p.Key }) {
 					found = append(found, p)
