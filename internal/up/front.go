@@ -83,7 +83,8 @@ func (m *machine) serveFront(ctx context.Context, handler http.Handler, kept *ke
 	m.certs.SetPrecheck(m.precheck(check))
 	server := httpserve.Server{
 		Handler: check.watchRequests(m.certs.Challenges(httpserve.Front(handler))), OnHello: check.watchHello,
-		Proxies: forwarded.Trust(m.TrustedProxies), HTTP1ForProxies: true, ReadHeaderTimeout: 10 * time.Second, Grace: time.Second,
+		Proxies: forwarded.Trust(m.TrustedProxies), HTTP1ForProxies: true, ReadHeaderTimeout: 10 * time.Second,
+		FirstRequestGrace: time.Second, Grace: time.Second,
 	}
 	if !m.local() && !m.behindProxy() {
 		server.TLS = m.certs.Store

@@ -40,6 +40,9 @@ type Server struct {
 
 	// Grace is how long requests may continue when the server stops.
 	Grace time.Duration
+	// FirstRequestGrace comes before Grace. It is how long a server that stops waits for accepted connections to send their first
+	// request, and accepts no others; 0 = it drops them.
+	FirstRequestGrace time.Duration
 	// CancelRequests ends the contexts of requests as soon as the server stops.
 	CancelRequests bool
 	// Trunks lets a [Front] send its requests over a trunk, if this program is behind one.
@@ -61,9 +64,18 @@ func (s Server) Serve(ctx context.Context, l net.Listener, log *slog.Logger) err
 	if s.TLS != nil {
 		l = tls.NewListener(l, s.tlsConfig())
 	}
-	stopped := make(chan struct{})
+	var fresh newcomers
+	if s.FirstRequestGrace > 0 {
+		fresh.watch(server)
+	}
+	acceptEnded, stopped := make(chan struct{}), make(chan struct{})
 	stop := context.AfterFunc(ctx, func() {
 		defer close(stopped)
+		if s.FirstRequestGrace > 0 {
+			_ = l.Close() // server.Serve notices
+			<-acceptEnded
+			fresh.await(s.FirstRequestGrace)
+		}
 		grace, cancel := context.WithTimeout(context.WithoutCancel(ctx), s.Grace)
 		defer cancel()
 		if server.Shutdown(grace) != nil {
@@ -73,7 +85,9 @@ func (s Server) Serve(ctx context.Context, l net.Listener, log *slog.Logger) err
 			_ = server.Close() // its error would be that of closing l again
 		}
 	})
-	if err := server.Serve(l); !errors.Is(err, http.ErrServerClosed) && stop() {
+	err := server.Serve(l)
+	close(acceptEnded)
+	if !errors.Is(err, http.ErrServerClosed) && stop() {
 		return err
 	}
 	<-stopped

@@ -49,6 +49,7 @@ func (w *waiting) WriteHeader(status int) {
 	h.Set("Location", self)
 	h.Set("Access-Control-Allow-Origin", "*")
 	h.Set("Cache-Control", "no-store")
+	h.Set("Connection", "close") // or the player would ask this front again; net/http makes a GOAWAY of it in HTTP/2
 	w.ResponseWriter.WriteHeader(http.StatusTemporaryRedirect)
 }
 

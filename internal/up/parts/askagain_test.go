@@ -42,6 +42,9 @@ func TestAskAgain(t *testing.T) {
 			if got := w.Header().Get("Location"); w.Code != tc.status || got != tc.location || w.Body.String() != tc.body {
 				t.Errorf("%s: status %d, location %q, body %q", name, w.Code, got, w.Body)
 			}
+			if closes := w.Header().Get("Connection") == "close"; closes != (tc.location != "") {
+				t.Errorf("%s: the connection is closed: %v", name, closes)
+			}
 		})
 	}
 }
