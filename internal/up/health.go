@@ -9,7 +9,6 @@ import (
 
 	"github.com/moqmesh/moqmesh/internal/httpclient"
 	"github.com/moqmesh/moqmesh/internal/service/expiry"
-	"github.com/moqmesh/moqmesh/internal/up/plan"
 )
 
 const (
@@ -28,12 +27,12 @@ const (
 	certificateExpired = unavailable + `"a certificate has expired"}`
 )
 
-// withHealth answers uptime checks on a server, and passes other requests on. Like those, a check waits for an API that restarts.
+// withHealth answers uptime checks on a server, and passes other requests on. Like those, a check waits for a part that restarts.
 func (s *supervisor) withHealth(next http.Handler) http.Handler {
 	return http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
 		p := s.current()
 		if r.URL.Path == healthPath && p.member == nil && (r.Method == http.MethodGet || r.Method == http.MethodHead) {
-			s.holds.Guard(plan.ControlPart, healthHandler(p.inner.api, p.Region, s.ownOutage(p))).ServeHTTP(w, r)
+			s.holds.GuardCheck(healthHandler(p.inner.api, p.Region, s.ownOutage(p))).ServeHTTP(w, r)
 			return
 		}
 		next.ServeHTTP(w, r)

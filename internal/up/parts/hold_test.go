@@ -54,3 +54,38 @@ func TestRequestsOutlastARestart(t *testing.T) {
 		})
 	}
 }
+
+func TestChecksOutlastTheRestartOfAnyPart(t *testing.T) {
+	for _, tt := range []struct {
+		name            string
+		restart, outage time.Duration // both begin at once; restart 0 = there is none
+		wantStatus      int
+		wantAnswerAfter time.Duration
+	}{
+		{"nothing fails", time.Second, 0, 200, 0},
+		{"the API hears late of the new process", time.Second, 2 * time.Second, 200, 2 * time.Second},
+		{"a crash", 0, time.Second, 503, 0},
+		{"the new process does not work", time.Second, time.Hour, 503, time.Second + reportTime},
+		{"the part does not return", time.Hour, time.Hour, 503, maxHold},
+	} {
+		synctest.Test(t, func(t *testing.T) {
+			var holds Holds
+			holds.Guard("relay", nil) // a part that is never restarted
+			start := time.Now()
+			handler := holds.GuardCheck(http.HandlerFunc(func(w http.ResponseWriter, _ *http.Request) {
+				if time.Since(start) < tt.outage {
+					w.WriteHeader(http.StatusServiceUnavailable)
+				}
+				_, _ = io.WriteString(w, "answer")
+			}))
+			if tt.restart > 0 {
+				time.AfterFunc(tt.restart, holds.Begin("hls"))
+			}
+			w := httptest.NewRecorder()
+			handler.ServeHTTP(w, httptest.NewRequest("GET", "/", nil))
+			if w.Code != tt.wantStatus || w.Body.String() != "answer" || time.Since(start) != tt.wantAnswerAfter {
+				t.Errorf("%s: %d %q after %v, want %d after %v", tt.name, w.Code, w.Body, time.Since(start), tt.wantStatus, tt.wantAnswerAfter)
+			}
+		})
+	}
+}
