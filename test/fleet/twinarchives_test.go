@@ -252,24 +252,30 @@ func TestTwinArchivesFallSilentInTurn(t *testing.T) {
 	encoder = w.encode(second)
 	w.awaitShow(apitypes.TimelineLive, 2)
 	signalAll(first, syscall.SIGCONT)
-	first.Archive.AwaitLog(t, "a twin is recording")
-	w.awaitRecorder()
+	// The ingest that wakes up announces its broadcast again while it waits for its encoder. That is a change of publisher, at
+	// which either archive can take the show.
+	first.Ingest.AwaitLog(t, "broadcast ended")
 	time.Sleep(15 * time.Second)
+	recorder, _ := w.awaitRecorder()
+	runs := 3
+	if recorder.Archive == first.Archive {
+		runs++
+	}
 
-	second.Archive.Signal(syscall.SIGSTOP)
-	w.awaitShow(apitypes.TimelineLive, 3)
+	recorder.Archive.Signal(syscall.SIGSTOP)
+	w.awaitShow(apitypes.TimelineLive, runs)
 	time.Sleep(5 * time.Second)
-	second.Archive.Signal(syscall.SIGCONT)
+	recorder.Archive.Signal(syscall.SIGCONT)
 	time.Sleep(15 * time.Second)
 	encoder.Signal(syscall.SIGINT)
 	onAir := time.Since(began)
 
-	show := w.awaitShow(apitypes.TimelineEnded, 3)
+	show := w.awaitShow(apitypes.TimelineEnded, runs)
 	expectLength(t, show, onAir, 20*time.Second)
 	clip := w.expectWhole(show, first, second)
 	testproc.Eventually(t, "each run and the show are announced once", func() error {
-		if runs, shows := w.count(apitypes.RecordingReady), w.count(apitypes.TimelineReady); runs != 3 || shows != 1 || len(w.runs()) != 3 {
-			return fmt.Errorf("%d and %d events about %+v", runs, shows, w.runs())
+		if ready, shows := w.count(apitypes.RecordingReady), w.count(apitypes.TimelineReady); ready != runs || shows != 1 || len(w.runs()) != runs {
+			return fmt.Errorf("%d and %d events about %+v", ready, shows, w.runs())
 		}
 		return nil
 	})

@@ -38,6 +38,10 @@ const (
 // restTime is how long a claim outlasts its recording: until no run can continue the timeline, and twins have read its end.
 const restTime = timeline.MaxBreak + 15*time.Second
 
+// staleTime is the least time for which a resting claim stays, so that it outlasts a stale one of the same archive. A relay ends a
+// dead session after 10 s.
+const staleTime = 15 * time.Second
+
 func (s standing) String() string {
 	switch s {
 	case quiet:
@@ -168,9 +172,15 @@ func (c *claims) about(broadcast string) (about contest, changed <-chan struct{}
 	return about, c.changed.Next()
 }
 
+// rivalLocked returns the best of the twins' claims. Each twin has one, but a relay may still announce an earlier one of a session
+// that is dead. So a twin's worst claim counts.
 func (c *claims) rivalLocked(broadcast string) (best claim) {
+	worst := make(map[string]standing)
 	for theirs := range c.theirs[broadcast] {
-		if best.tag == "" || theirs.beats(best) {
+		worst[theirs.tag] = max(worst[theirs.tag], theirs.standing)
+	}
+	for tag, s := range worst {
+		if theirs := (claim{tag, s}); best.tag == "" || theirs.beats(best) {
 			best = theirs
 		}
 	}
@@ -207,13 +217,14 @@ func (c *claims) beatenLocked(broadcast string) bool {
 	return rival.tag != "" && rival.beats(c.ours[broadcast].claim)
 }
 
-// expire withdraws the resting claims that are beaten, or old at a time.
+// expire withdraws the resting claims that are old at a time, or beaten and no longer new.
 func (c *claims) expire(now time.Time) {
 	c.mu.Lock()
 	defer c.mu.Unlock()
 	maps.DeleteFunc(c.left, func(_ string, at time.Time) bool { return now.Sub(at) > timeline.MaxBreak })
 	for broadcast, own := range c.ours {
-		if own.standing == resting && (now.Sub(own.since) >= restTime || c.beatenLocked(broadcast)) {
+		age := now.Sub(own.since)
+		if own.standing == resting && (age >= restTime || age >= staleTime && c.beatenLocked(broadcast)) {
 			own.withdraw()
 			delete(c.ours, broadcast)
 		}

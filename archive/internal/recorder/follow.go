@@ -63,7 +63,7 @@ func (f *follower) follow(ctx context.Context) {
 			continue
 		}
 		began := time.Now()
-		err := (&recording{follower: f, source: s, renumbered: renumbered, turn: turn{began: began}}).run(ctx, changed)
+		err := (&recording{follower: f, source: s, renumbered: renumbered, turn: newTurn(began)}).run(ctx, changed)
 		f.rest()
 		if renumbered = errors.Is(err, errRenumbered); time.Since(began) > Patience {
 			failures = 0

@@ -124,7 +124,7 @@ func (r *recording) run(ctx context.Context, changed <-chan struct{}) error {
 			if r.target.Deleted() {
 				return errDeleted
 			}
-			if err := r.defend(ctx, now); err != nil {
+			if err := r.defend(ctx, time.Now()); err != nil { // a late tick has the time at which it was due
 				return err
 			}
 			r.advance(now)

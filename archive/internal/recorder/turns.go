@@ -129,23 +129,27 @@ func (f *follower) rest() {
 // turn is what a recording keeps to defend its claim.
 type turn struct {
 	began      time.Time
+	defended   time.Time // when the claim was last brought up to date
 	quiet      bool
 	superseded time.Time // since when a twin's closed span follows the run's; zero = none does
 }
+
+func newTurn(now time.Time) turn { return turn{began: now, defended: now} }
 
 // defend brings the claim up to date once a second, and returns errBeaten if the recording has to give way.
 func (r *recording) defend(ctx context.Context, now time.Time) error {
 	if r.claims == nil {
 		return nil
 	}
-	isQuiet := now.Sub(r.turn.began) > quietAfter && now.Sub(time.Unix(0, r.heard.Load())) > quietAfter
+	wasFrozen := now.Sub(r.turn.defended) > quietAfter // then the frames that it has just stored were waiting in its sockets
+	isQuiet := wasFrozen || now.Sub(r.turn.began) > quietAfter && now.Sub(time.Unix(0, r.heard.Load())) > quietAfter
 	switch {
 	case isQuiet:
 		r.claims.stake(r.name, quiet)
 	case r.turn.quiet:
 		r.claims.stake(r.name, standing(now.UnixMilli()))
 	}
-	r.turn.quiet = isQuiet
+	r.turn.quiet, r.turn.defended = isQuiet, now
 	if r.claims.beaten(r.name) {
 		return errBeaten
 	}
