@@ -33,15 +33,16 @@ var errBeaten = errors.New("a twin records the broadcast")
 // wait returns how long no twin must have recorded a broadcast before this archive does. interrupted says that a twin's run of it
 // has not ended. informed says that the twins' runs could be read. Otherwise this archive may just be returning to the network.
 func (c contest) wait(interrupted, informed bool) time.Duration {
+	stagger := time.Duration(c.seniors) * juniorWait // so that twins who both wait do not begin together
 	switch {
 	case interrupted || c.recent || !informed && !c.company:
-		return takeoverWait
+		return takeoverWait + stagger
 	case c.own:
 		return 0
 	case c.rival.tag != "":
-		return takeoverWait
+		return takeoverWait + stagger
 	}
-	return time.Duration(c.seniors) * juniorWait
+	return stagger
 }
 
 // awaitTurn waits until the broadcast is this archive's to record, and claims it. It reports false if the source changes first.

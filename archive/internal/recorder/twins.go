@@ -167,7 +167,7 @@ func (r *Recorder) branch(broadcast, id string) {
 	if ours.Twin() != "" {
 		ours, theirs = theirs, ours
 	}
-	stays := cmp.Or(ours.Started().Compare(theirs.Started()), cmp.Compare(theirs.Twin(), s.Tag())) > 0
+	stays := cmp.Or(ours.Started().Compare(theirs.Started()), cmp.Compare(s.Tag(), theirs.Twin())) > 0 // ties as between claims
 	if SourceID(ours) == SourceID(theirs) {
 		stays = !stays
 	}
