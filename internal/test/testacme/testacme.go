@@ -167,8 +167,9 @@ func (a *Authority) Start(t testing.TB, httpPort, tlsPort int) {
 		"listenAddress": a.addr, "managementListenAddress": a.management, "httpPort": httpPort, "tlsPort": tlsPort,
 		"certificate": filepath.Join(a.dir, "directory.crt"), "privateKey": filepath.Join(a.dir, "directory.key"),
 		"externalAccountBindingRequired": len(a.Keys) > 0, "externalAccountMACKeys": a.Keys, "keyAlgorithm": "ecdsa",
-		"profiles":   profiles,
-		"retryAfter": map[string]any{"authz": 1, "order": 1},
+		"profiles": profiles,
+		// No Retry-After: Pebble writes every other one as a date, at which Caddy 2.6 gives up its order for a minute.
+		"retryAfter": map[string]any{"authz": 0, "order": 0},
 	}})
 	file := filepath.Join(a.dir, "config.json")
 	if err == nil {
