@@ -1,6 +1,7 @@
 package up
 
 import (
+	"cmp"
 	"context"
 	"errors"
 	"io/fs"
@@ -106,14 +107,12 @@ func (s Settings) checkAccess(ctx context.Context, file string) (found config.Pr
 	}
 	report := func(p namedPath, err error, later string) {
 		provided := errors.Is(err, fs.ErrNotExist) && strings.HasPrefix(p.path, "/run/credentials/")
-		if err == nil || provided {
-			return
+		if p.ofChannel() && !errors.Is(err, fs.ErrNotExist) { // a missing file fails the check, as in earlier releases
+			later = cmp.Or(later, withoutChannel)
 		}
-		problem := config.Problem{Key: p.key, Text: err.Error(), Later: later}
-		if p.ofChannel() && later == "" {
-			problem.Text += "; " + withoutChannel
+		if err != nil && !provided {
+			found = append(found, config.Problem{Key: p.key, Text: err.Error(), Later: later})
 		}
-		found = append(found, problem)
 	}
 	for _, p := range s.paths() {
 		switch {
