@@ -79,10 +79,9 @@ func (s viewerAPI) renew(ctx context.Context, t store.Token) (store.Stream, stor
 	}
 	v, fresh, err := renew(ctx, c.tokenID, t)
 	if errors.Is(err, store.ErrEnded) { // or it was renewed during an outage and the store does not know
-		n, failure := s.store.Hold(ctx, store.Token{ID: c.tokenID, Expires: c.claims.Expires})
-		if failure != nil { // the outage goes on
-			err = failure
-		} else if n > 0 {
+		// Hold may find nothing to do because a poll or another renewal has just done it, so Renew decides.
+		_, err = s.store.Hold(ctx, store.Token{ID: c.tokenID, Expires: c.claims.Expires})
+		if err == nil {
 			v, fresh, err = renew(ctx, c.tokenID, t)
 		}
 	}

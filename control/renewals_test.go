@@ -2,6 +2,7 @@ package control
 
 import (
 	"database/sql"
+	"errors"
 	"sync"
 	"testing"
 	"time"
@@ -68,6 +69,36 @@ func TestViewersOutliveTheStore(t *testing.T) {
 			i.call("DELETE", "/v1/tokens/"+now.TokenID, key, "").want(204)
 			i.call("POST", "/v1/tokens/refresh", now.Token, "").want(410)
 		})
+	}
+}
+
+// TestRenewalsRaceToRestoreASeat: after an outage, the store takes a seat for expired until a poll or a renewal saves
+// the token that was renewed without it. Whoever comes second must still find the seat.
+func TestRenewalsRaceToRestoreASeat(t *testing.T) {
+	cfg := settings(t)
+	i := start(t, cfg)
+	_, key := i.account()
+	stream := i.stream(key, `{"namespace":"demo/cam","public":true,"seats":1}`)
+	seated := read[Descriptor](i.call("POST", "/v1/play/"+stream+"/admit", "", "").want(200))
+	db, err := sql.Open("sqlite", cfg.Store+"?_pragma=busy_timeout(10000)")
+	if err != nil {
+		t.Fatal(err)
+	}
+	defer db.Close()
+	for range 10 {
+		i.s.docs.Polled(time.Now(), errors.New("outage")) // expired seats are kept for OutageGrace
+		if _, err := db.Exec(`BEGIN IMMEDIATE; UPDATE seats SET expires_ms = 1; UPDATE tokens SET expires_ms = 1; COMMIT`); err != nil {
+			t.Fatal(err)
+		}
+		answers := make([]answer, 4)
+		var renewing sync.WaitGroup
+		for n := range answers {
+			renewing.Go(func() { answers[n] = i.call("POST", "/v1/tokens/refresh", seated.Token, "") })
+		}
+		renewing.Wait()
+		for _, a := range answers {
+			a.want(200)
+		}
 	}
 }
 

@@ -32,8 +32,8 @@ func (s *Store) Hold(ctx context.Context, all ...Token) (held int, err error) {
 			if errors.Is(err, ErrNotFound) {
 				continue
 			}
-			if err == nil {
-				_, err = tx.ExecContext(ctx, `UPDATE tokens SET expires_ms = $2 WHERE id = $1`, t.ID, toMs(t.Expires))
+			if err == nil { // a renewal may have extended the token before the lock was taken
+				_, err = tx.ExecContext(ctx, `UPDATE tokens SET expires_ms = $2 WHERE id = $1 AND expires_ms + 0 < $2`, t.ID, toMs(t.Expires))
 			}
 			if err != nil {
 				return err
