@@ -23,8 +23,8 @@ const (
 	defaultArchiveFolder = "recordings"
 	// archiveIDNote has the identity of the archive that [state.ArchiveNote] names. It is not in backups either.
 	archiveIDNote = "run/archive-id"
-	// archiveMarker is in every folder that an archive has opened, and archiveIDFile has its identity.
-	archiveMarker, archiveIDFile = "archive.lock", "archive.id"
+	// archiveMarker is in every folder that an archive has opened.
+	archiveMarker = "archive.lock"
 )
 
 // ownArchiveFolder returns the folder that the settings choose for a server's recordings; "" = none.
@@ -78,17 +78,11 @@ func (p *layout) archiveLeftBehind() error {
 		return nil
 	}
 	next := p.archiveFolder()
-	if archiveID(last) == archiveID(next) || !hasRecordings(last) {
+	if state.ArchiveID(last) == state.ArchiveID(next) || !hasRecordings(last) {
 		return nil
 	}
 	return fmt.Errorf("the recordings are in %s, and not in %s: stop the service, copy them with 'cp -a %[1]s/. %[2]s', and start it. To go on without them, delete %s",
 		last, next, p.folder.Path(state.ArchiveNote))
-}
-
-// archiveID returns the identity of the archive in a folder; "" = there is none.
-func archiveID(folder string) string {
-	id, _ := os.ReadFile(filepath.Join(folder, archiveIDFile))
-	return strings.TrimSpace(string(id))
 }
 
 // hasRecordings reports whether an archive has the folder of a broadcast, whose name has neither a dot nor the plus of lost+found.
@@ -104,7 +98,7 @@ func (m *machine) noteArchive(ctx context.Context) {
 		return
 	}
 	noted := m.folder.Write(state.ArchiveNote, cmp.Or(p.ownArchiveFolder(), defaultArchiveFolder))
-	if err := errors.Join(noted, m.replaceArchive(ctx, archiveID(p.archiveFolder()))); err != nil && ctx.Err() == nil {
+	if err := errors.Join(noted, m.replaceArchive(ctx, state.ArchiveID(p.archiveFolder()))); err != nil && ctx.Err() == nil {
 		m.say("Warning: %v.", err)
 	}
 }

@@ -71,7 +71,7 @@ func Create(ctx context.Context, o Options, to io.Writer) (Result, error) {
 func (c *creation) addManifest(context.Context) error {
 	c.Manifest = Manifest{Format: Format, Version: build.Read().Version, Created: time.Now().UTC().Truncate(time.Second), Folder: string(c.options.Folder)}
 	if c.settings.record.Member == nil {
-		c.Store, c.Archive, c.Recordings = postgres, archiveID(c.settings.archiveFolder()), c.options.Recordings
+		c.Store, c.Archive, c.Recordings = postgres, state.ArchiveID(c.settings.archiveFolder()), c.options.Recordings
 	}
 	if c.options.Folder.Has(state.Store) { // even if the settings name a database, to which it has yet to be moved
 		c.Store = sqlite

@@ -6,20 +6,13 @@ import (
 	"os"
 	"path/filepath"
 	"strings"
+
+	"github.com/moqmesh/moqmesh/internal/up/state"
 )
 
-// The files that make a folder an archive; see docs/reference/archive-format.md. With only these, a restored archive is the
-// same one to the API, which then learns that its recordings are gone.
-const (
-	archiveFormatFile = "archive.format"
-	archiveIDFile     = "archive.id"
-)
-
-// archiveID returns the identity of the archive in a folder; "" = there is none.
-func archiveID(dir string) string {
-	id, _ := os.ReadFile(filepath.Join(dir, archiveIDFile))
-	return strings.TrimSpace(string(id))
-}
+// archiveFormatFile and [state.ArchiveIDFile] make a folder an archive; see docs/reference/archive-format.md. With only these, a
+// restored archive is the same one to the API, which then learns that its recordings are gone.
+const archiveFormatFile = "archive.format"
 
 func (c *creation) addRecordings(ctx context.Context) error {
 	if c.Store == "" {
@@ -44,7 +37,7 @@ func (c *creation) addRecordings(ctx context.Context) error {
 	if err := c.out.addFile(recordingsDir+"/"+archiveFormatFile, filepath.Join(dir, archiveFormatFile)); err != nil {
 		return err
 	}
-	return c.out.addFile(recordingsDir+"/"+archiveIDFile, filepath.Join(dir, archiveIDFile))
+	return c.out.addFile(recordingsDir+"/"+state.ArchiveIDFile, filepath.Join(dir, state.ArchiveIDFile))
 }
 
 // addArchiveFolder copies a folder of a running archive. The archive writes chunks before the indexes and manifests that list them,

@@ -80,7 +80,7 @@ func (r *restoration) placeArchive() error {
 	switch {
 	case r.archive != nil:
 		now = r.options.ArchiveFolder
-	case was != "" && !inside && r.Archive != "" && archiveID(was) == r.Archive:
+	case was != "" && !inside && r.Archive != "" && state.ArchiveID(was) == r.Archive:
 		r.note("The recordings in %s are still there, and stay in use.", was)
 		return os.RemoveAll(now)
 	case was != "" && !inside:

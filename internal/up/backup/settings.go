@@ -42,7 +42,7 @@ func (s settings) text(key string) string {
 // archiveFolder returns the folder that has the recordings. That is the one in which the archive has last run, if it is still
 // there: the settings may name one that the server has refused, or has yet to take up.
 func (s settings) archiveFolder() string {
-	if last := s.folder.LastArchiveFolder(); last != "" && archiveID(last) != "" {
+	if last := s.folder.LastArchiveFolder(); last != "" && state.ArchiveID(last) != "" {
 		return last
 	}
 	return cmp.Or(s.text(archiveKey), s.folder.Path(recordingsDir))
