@@ -101,13 +101,22 @@ func (s *serviceAPI) sync(ctx context.Context) error {
 	}
 	s.synced = now
 	s.registry.Merge(now, saved)
-	s.registry.RecallDown(now, s.tracker.Ongoing())
 	if known := s.docs.Snapshot(); known != nil {
-		s.registry.Compare(now, known.Revisions.Scope, known.Revisions.Routes)
+		s.registry.RecallDown(now, s.tracker.Ongoing(), known.Restored)
+		s.compareRules(now, known)
 	}
 	_, seatless := s.registry.States(now).Viewers()
 	s.limits.SetSeatless(seatless)
 	return s.readTokensLocked(ctx, now, saved)
+}
+
+// compareRules notes which services are behind the store. None is behind an empty one, since they are told to keep what they have.
+func (s *serviceAPI) compareRules(now time.Time, known *agentdocs.Snapshot) {
+	if known.Empty() {
+		s.registry.ForgetLag()
+		return
+	}
+	s.registry.Compare(now, known.Revisions.Scope, known.Revisions.Routes)
 }
 
 // readTokensLocked tells the tracker which tokens are in use at HLS servers, so that their viewers keep their seats.

@@ -28,7 +28,7 @@ func isFailure(a fleet.Alert) bool {
 func (w *Alerts) Judge(now time.Time, all []fleet.Service, unrecorded string) (due []fleet.Alert) {
 	observe := func(a fleet.Alert) {
 		last := w.last[a.Subject()]
-		begins := isFailure(a) && (!isFailure(last) || w.predatesRestore(last))
+		begins := isFailure(a) && (!isFailure(last) || predatesRestore(last, w.Restored))
 		ends := !isFailure(a) && isFailure(last) && now.Sub(last.At).Abs() >= fleet.Quiet
 		if begins || ends {
 			due = append(due, w.raise(now, a))
@@ -61,8 +61,8 @@ func (w *Alerts) Judge(now time.Time, all []fleet.Service, unrecorded string) (d
 
 // predatesRestore reports whether an alert comes from the backup that the store was restored from. Its end may have been sent
 // since, so a failure that holds is reported again. The number tells, since times are rounded.
-func (w *Alerts) predatesRestore(a fleet.Alert) bool {
-	return !w.Restored.IsZero() && a.Seq < uint64(w.Restored.Unix())
+func predatesRestore(a fleet.Alert, restored time.Time) bool {
+	return !restored.IsZero() && a.Seq < uint64(restored.Unix())
 }
 
 func (w *Alerts) raise(now time.Time, a fleet.Alert) fleet.Alert {

@@ -44,7 +44,7 @@ func (w *Alerts) JudgeConditions(now time.Time, reported []fleet.Raised, complet
 		}
 		switch a := c.Alert(); {
 		case isFailure(w.last[a.Subject()]):
-			if w.predatesRestore(w.last[a.Subject()]) {
+			if predatesRestore(w.last[a.Subject()], w.Restored) {
 				due = append(due, w.raise(now, a))
 			}
 		case active >= limit:

@@ -117,11 +117,12 @@ func (r *Registry) Excuse(from, now time.Time) {
 
 // RecallDown takes the active alerts. A service that they name, and that has not reported since this instance started, is down at
 // once. Otherwise a restarted instance would give the addresses of a lost machine to customers, while the others do not.
-func (r *Registry) RecallDown(now time.Time, active []fleet.Alert) {
+// Alerts from before the store was restored say nothing about the present.
+func (r *Registry) RecallDown(now time.Time, active []fleet.Alert, restored time.Time) {
 	r.mu.Lock()
 	defer r.mu.Unlock()
 	for _, a := range active {
-		if e := r.entries[a.Node]; e != nil && e.recalled && a.Type == fleet.ServiceDown {
+		if e := r.entries[a.Node]; e != nil && e.recalled && a.Type == fleet.ServiceDown && !predatesRestore(a, restored) {
 			e.heard = now.Add(-DownAfter)
 		}
 	}
@@ -134,6 +135,15 @@ func (r *Registry) Compare(now time.Time, scopeRev, rulesRev uint64) {
 	for _, e := range r.entries {
 		e.scope.compare(now, e.ScopeRev, scopeRev)
 		e.rules.compare(now, e.RulesRev, rulesRev)
+	}
+}
+
+// ForgetLag says that no service is behind, since there is nothing to compare them with.
+func (r *Registry) ForgetLag() {
+	r.mu.Lock()
+	defer r.mu.Unlock()
+	for _, e := range r.entries {
+		e.scope, e.rules = lag{}, lag{}
 	}
 }
 

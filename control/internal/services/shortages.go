@@ -65,7 +65,7 @@ func (w *Alerts) JudgeShortages(now time.Time, reported []fleet.Alert) (due []fl
 	}
 	for _, a := range reported {
 		_, active := seen[a.Subject()]
-		if active && w.predatesRestore(w.last[a.Subject()]) {
+		if active && predatesRestore(w.last[a.Subject()], w.Restored) {
 			due = append(due, w.raise(now, a))
 		}
 		if active || len(seen) >= maxShortages || perPart[partOf(a)] >= apitypes.MaxShortages {
