@@ -211,6 +211,27 @@ func TestBackupNamesTheMistakeThatHidesTheDatabase(t *testing.T) {
 	m.fails(t, 1, "up.toml:2:1: control.stor_file: unknown key", "backup", filepath.Join(t.TempDir(), "backup"))
 }
 
+func TestBackupGoesByTheDatabaseInUse(t *testing.T) {
+	t.Parallel()
+	m, postgres, urlFile := newUpMachine(t), testpostgres.Start(t), filepath.Join(t.TempDir(), "postgres.url")
+	must(t, os.Mkdir(m.dir, 0o700))
+	must(t, os.WriteFile(urlFile, []byte(postgres.Database()), 0o600))
+	m.writeSettings(t, fmt.Sprintf("control.store_file = %q", urlFile))
+	m.start(t, append([]string{"up"}, m.ports...)...)
+	for _, mistyped := range []string{fmt.Sprintf("control.stor_file = %q", urlFile), fmt.Sprintf("control.store_file = %q", urlFile+"x")} {
+		m.writeSettings(t, mistyped)
+		file, restored := filepath.Join(t.TempDir(), "backup"), &upMachine{dir: t.TempDir()}
+		out, err := m.command(t, "backup", file).CombinedOutput()
+		if err != nil || !strings.Contains(string(out), "has last run") || !strings.Contains(string(out), "up.toml:1:") {
+			t.Fatalf("backup with %s: %v\n%s", mistyped, err, out)
+		}
+		restored.fails(t, 1, "--postgres-file", "restore", file)
+		if out := testproc.Run(t, "restore", restored.command(t, "restore", file, "--postgres", postgres.Database())); !strings.Contains(string(out), "is undone") {
+			t.Errorf("the restore has not filled the database:\n%s", out)
+		}
+	}
+}
+
 // The server starts on the new database before anybody restores it, and keeps running.
 func TestRestoreAfterPostgresIsLost(t *testing.T) {
 	t.Parallel()

@@ -12,6 +12,7 @@ import (
 
 	"github.com/moqmesh/moqmesh/internal/config"
 	"github.com/moqmesh/moqmesh/internal/text"
+	"github.com/moqmesh/moqmesh/internal/up/plan"
 	"github.com/moqmesh/moqmesh/internal/up/state"
 )
 
@@ -82,14 +83,36 @@ var ErrNoDatabase = errors.New("the settings name no database")
 
 // postgresURL returns the database that the settings name.
 func (s settings) postgresURL() (string, error) {
-	if file := s.text("control.store_file"); file != "" {
-		content, err := config.ReadFile(file)
+	url, err := namedStore(s.file, "control.")
+	if url == "" && err == nil {
+		err = fmt.Errorf("%s is missing, and %w", s.folder.Path(state.Store), ErrNoDatabase)
+	}
+	return url, err
+}
+
+// lastPostgresURL returns the database with which the API runs, or has last run; "" = none is known.
+func (s settings) lastPostgresURL() string {
+	name := s.folder.Path("run/" + plan.ControlPart + ".toml")
+	content, _ := config.ReadFile(name) // there may be none
+	file, err := config.NewEditor(name, content)
+	if err != nil {
+		return ""
+	}
+	url, err := namedStore(file, "")
+	if err != nil || filepath.IsAbs(url) { // a path is an SQLite store
+		return ""
+	}
+	return url
+}
+
+// namedStore returns the store in a file whose keys for the API have a prefix; "" = it names none.
+func namedStore(file *config.Editor, prefix string) (string, error) {
+	if name, _ := file.Get(prefix + "store_file").(string); name != "" {
+		content, err := config.ReadFile(name)
 		return text.FirstLine(content), err
 	}
-	if url := s.text("control.store"); url != "" {
-		return url, nil
-	}
-	return "", fmt.Errorf("%s is missing, and %w", s.folder.Path(state.Store), ErrNoDatabase)
+	store, _ := file.Get(prefix + "store").(string)
+	return store, nil
 }
 
 // within returns the name of a file relative to a folder, and whether it is inside.

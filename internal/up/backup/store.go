@@ -21,12 +21,26 @@ func (s settings) storeAt(kind string) (string, error) {
 	return s.postgresURL()
 }
 
+// findStore returns the location of the store, also if a mistake in the settings hides a database that the server has used.
+func (c *creation) findStore() (string, error) {
+	at, err := c.settings.storeAt(c.Store)
+	if err == nil {
+		return at, nil
+	}
+	last := c.settings.lastPostgresURL()
+	if last == "" {
+		return "", err
+	}
+	c.note("The settings lead to no database, so the backup has the one with which the server has last run. To restore it, add --postgres or --postgres-file.")
+	return last, nil
+}
+
 // addStore adds a snapshot of the store.
 func (c *creation) addStore(ctx context.Context) error {
 	if c.Store == "" {
 		return nil
 	}
-	at, err := c.settings.storeAt(c.Store)
+	at, err := c.findStore()
 	if err != nil {
 		return err
 	}
@@ -72,7 +86,7 @@ func (r *restoration) fillStore(ctx context.Context) error {
 	}
 	at, err := r.settings.storeAt(r.Store)
 	if err != nil {
-		return err
+		return fmt.Errorf("%w\nName a database with --postgres or --postgres-file", err)
 	}
 	err = parts.StoreCommand(r.options.Bin, at, "restore", r.options.Folder.Path(state.Restoring)).Run(ctx)
 	switch {
