@@ -67,6 +67,7 @@ func (b *beater) once(ctx context.Context) (wait time.Duration, err error) {
 	began := time.Now()
 	beat := b.builder.beat(began, o, b.orders.done(b.api))
 	beat.RoundTrips = b.prober.results(b.api)
+	beat.Restarting = service.RestartIsNear() // asked after the observation, which may show the relay's exit
 	reply, err := b.exchange(ctx, beat)
 	if err != nil {
 		b.builder.reset()

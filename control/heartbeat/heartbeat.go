@@ -40,8 +40,8 @@ type Beat struct {
 	RelayOK        bool      `json:"relay_ok"`                // the relay's admin port responds
 	KeyRefused     bool      `json:"key_refused,omitempty"`   // it responds that the agent's key is wrong
 	Sessions       int       `json:"sessions"`                // current sessions; not negative
-	// Restarting says that the agent stops only to be started again, perhaps after its relay has drained. The API then waits longer
-	// than usual for the next heartbeat.
+	// Restarting says that the agent is about to be started again, perhaps after its relay has drained. The API then waits longer
+	// than usual for the next heartbeat, and raises no alert while the relay refuses viewers or starts.
 	Restarting bool `json:"restarting,omitempty"`
 	// Publishers is the number of publishing sessions by scope; at most MaxScopes.
 	Publishers map[string]int `json:"publishers,omitempty"`

@@ -49,7 +49,7 @@ type verdict struct {
 	why       Reason     // "" = it can serve, or nothing is known yet
 	detail    string     // details for operators
 	lost      bool       // nobody is connected to it, as far as is known
-	// explained: this follows from the loss of another relay, which was reported, or did until a moment ago.
+	// explained: this follows from a restart, or from the loss of another relay, which was reported, or did until a moment ago.
 	explained bool
 	orphan    bool // that relay is still lost
 }
@@ -72,6 +72,9 @@ func (v *verdict) cutFromHome() bool { return v.why == CutOff || v.why == Misnam
 func (n *node) judge(now time.Time) verdict {
 	if v := n.presence(now); v.condition != Up {
 		return v
+	}
+	if n.beat.Restarting && n.beat.RelayRefuses != "" { // it drains
+		return verdict{condition: Saturated, why: TurnsAway, detail: n.beat.RelayRefuses, explained: true}
 	}
 	return n.fitness
 }

@@ -81,7 +81,7 @@ func (n *node) take(now, deadline time.Time, b heartbeat.Beat) bool {
 	switch {
 	case b.RelayOK:
 		n.spent, n.starting = false, time.Time{}
-	case first && !n.spent:
+	case first && !n.spent, b.Restarting && n.beat.RelayOK:
 		n.spent, n.starting = true, now.Add(StartGrace)
 	}
 	n.beat, n.links, n.seated = b, linksOf(b), 0
@@ -109,7 +109,7 @@ func (n *node) applyLoadRule() bool {
 	return false
 }
 
-// known returns the state for alerts. A node whose loss follows from that of another relay is not reported, and after a
+// known returns the state for alerts. A node whose state is explained is not reported, and after a
 // pause of this process nothing is known until the next heartbeat.
 func (n *node) known() NodeStatus {
 	if n.explained || (n.graceGiven || n.heard.Before(n.probation)) && n.condition != Down {

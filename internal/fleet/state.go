@@ -22,7 +22,7 @@ const StartGrace = 30 * time.Second
 // A node is
 //
 //	unknown    not heard from, up to StartGrace after the start; or its relay does not
-//	           answer, up to StartGrace after its agent's first beat
+//	           answer, up to StartGrace after its agent's first beat or its drain for a restart
 //	up         its agent beats, its relay answers and can serve new viewers
 //	saturated  likewise, but the relay refuses new viewers; where the relay does not
 //	           judge that itself, its CPU or memory is over 0.85 and was not under 0.70 since

@@ -218,7 +218,9 @@ func set(t *testing.T, a *agent, words []string) {
 		case "names":
 			b.RelayCertNames = strings.Split(text, ",")
 		case "refuses":
-			b.RelayRefuses = map[string]string{"yes": "limits.sessions is reached"}[text]
+			b.RelayRefuses = map[string]string{"yes": "limits.sessions is reached", "draining": "it is shutting down"}[text]
+		case "restarting":
+			b.Restarting = text == "yes"
 		case "cpu":
 			b.CPU = &v
 		case "mem":

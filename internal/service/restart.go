@@ -17,6 +17,15 @@ var errRestart = fmt.Errorf("restarting: %w", context.Canceled)
 // then leave quickly, and tell nobody that its work is over.
 func Restarting(ctx context.Context) bool { return errors.Is(context.Cause(ctx), errRestart) }
 
+// WarningVariable names the file that the supervisor of a program creates for [RestartIsNear].
+const WarningVariable = "MOQMESH_RESTART_WARNING"
+
+// RestartIsNear reports whether this program is going to be restarted as soon as the programs before it have stopped.
+func RestartIsNear() bool {
+	_, err := os.Stat(os.Getenv(WarningVariable))
+	return err == nil
+}
+
 // NoteVariable names the file in which a [Supervised] program can leave a note for the process that replaces it.
 const NoteVariable = "MOQMESH_RESTART_NOTE"
 

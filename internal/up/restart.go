@@ -7,6 +7,7 @@ import (
 	"slices"
 	"time"
 
+	"github.com/moqmesh/moqmesh/internal/fleet"
 	"github.com/moqmesh/moqmesh/internal/launch"
 	"github.com/moqmesh/moqmesh/internal/timing"
 	"github.com/moqmesh/moqmesh/internal/up/parts"
@@ -20,7 +21,8 @@ func alone(part string) restartStep { return restartStep{[]string{part}, []strin
 
 // restartSteps replace parts so that viewers are interrupted only once, in the last step. The API comes first, since it has to be at
 // least as new as the others. The archive and the HLS server take up the broadcasts again while those are still on the air, and so
-// see the encoder's return as a takeover. The agent is down for as long as its relay, which it would report as lost.
+// see the encoder's return as a takeover. The agent is down for as long as its relay, which it would report as lost, except that it
+// stays for a long drain.
 var restartSteps = []restartStep{
 	alone(plan.ControlPart), alone(plan.ArchivePart), alone(plan.TranscodePart), alone(plan.HLSPart),
 	{[]string{plan.MeterPart, plan.RelayPart, plan.IngestPart}, []string{plan.RelayPart, plan.IngestPart, plan.MeterPart}},
@@ -32,6 +34,8 @@ const (
 	// catchUpTime is what a restarted archive gets to fetch what it has missed, and the HLS server as well. The frames are gone once
 	// the ingest has stopped.
 	catchUpTime = 4 * time.Second
+	// maxSilentDrain is the longest drain of a relay without its agent. The API waits twice as long for both to be back.
+	maxSilentDrain = fleet.StartGrace / 2
 )
 
 // hlsResumeFile is where the HLS server leaves its live playlists to its next process.
@@ -102,7 +106,11 @@ func needsRestart(old, next parts.Part) bool {
 // takeStep restarts those parts of a step that are in toStart. The front holds their requests meanwhile.
 func (m *machine) takeStep(ctx context.Context, step restartStep, toStart map[string]parts.Part, changes *Changes) (failed error) {
 	release := make(map[string]func())
-	for _, name := range step.stop {
+	order := step.stop
+	if _, ok := toStart[plan.RelayPart]; ok && m.keepAgentForDrain() {
+		order = []string{plan.RelayPart, plan.MeterPart, plan.IngestPart}
+	}
+	for _, name := range order {
 		if _, ok := toStart[name]; ok {
 			release[name] = m.holds.Begin(name)
 			m.runner.Interrupt(name)
@@ -128,6 +136,19 @@ func (m *machine) takeStep(ctx context.Context, step restartStep, toStart map[st
 		release[name]()
 	}
 	return failed
+}
+
+// keepAgentForDrain reports whether the agent has to run until its relay has stopped, and prepares it for that.
+func (m *machine) keepAgentForDrain() bool {
+	relay, runs := m.runner.Running(plan.RelayPart)
+	if !runs || drainTimeout(plan.RelayPart, []byte(relay.Config)) <= maxSilentDrain {
+		return false
+	}
+	err := m.runner.Warn(plan.MeterPart)
+	if err != nil {
+		m.say("Warning: the API may report the relay as down while it drains: %v.", err)
+	}
+	return err == nil
 }
 
 // updateFleetFile writes the fleet file, which the API watches. If the relay's URL changes, that has to happen while its agent is

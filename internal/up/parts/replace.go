@@ -5,6 +5,8 @@ import (
 	"context"
 	"errors"
 	"maps"
+	"os"
+	"path/filepath"
 	"syscall"
 
 	"github.com/moqmesh/moqmesh/internal/launch"
@@ -26,6 +28,11 @@ func (r *Runner) Reload(p Part) {
 		process.Signal(syscall.SIGHUP)
 	}
 }
+
+// Warn tells a part that it is going to be interrupted; see [service.RestartIsNear]. That holds until it is resumed.
+func (r *Runner) Warn(file string) error { return os.WriteFile(r.warningFile(file), nil, 0o600) }
+
+func (r *Runner) warningFile(file string) string { return filepath.Join(r.Dir, file+".warning") }
 
 // Interrupt stops a part that is about to be started again, with [Runner.Resume].
 func (r *Runner) Interrupt(file string) { r.stop(launch.ErrRestart, []string{file}) }

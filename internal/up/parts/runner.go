@@ -5,6 +5,7 @@ package parts
 import (
 	"context"
 	"io"
+	"os"
 	"path/filepath"
 	"sync/atomic"
 	"time"
@@ -91,6 +92,7 @@ func (r *Runner) start(p Part, stage int) (*unit, error) {
 	if err != nil {
 		return nil, err
 	}
+	_ = os.Remove(r.warningFile(p.File)) // there is usually none
 	ctx, cancel := context.WithCancelCause(context.Background())
 	u := &unit{Part: p, service: s, cancel: cancel, done: make(chan struct{})}
 	u.service.Started = u.process.Store
@@ -128,7 +130,8 @@ func (r *Runner) service(p Part) (s launch.Service, err error) {
 	s.Name, s.Program, s.Kill, s.Drain = p.Name, p.Program, p.Kill, p.Drain
 	s.Restart = service.RestartSignal
 	note := service.NoteVariable + "=" + filepath.Join(r.Dir, p.File+".note")
-	s.Env = append([]string{service.Supervised + "=1", note, "NOTIFY_SOCKET="}, p.Env...) // only this process reports to systemd
+	warning := service.WarningVariable + "=" + r.warningFile(p.File)
+	s.Env = append([]string{service.Supervised + "=1", note, warning, "NOTIFY_SOCKET="}, p.Env...) // only this process reports to systemd
 	if !filepath.IsAbs(p.Program) {
 		s.Program = filepath.Join(r.Bin, p.Program)
 	}
