@@ -215,6 +215,7 @@ func loseMachine(y *year) {
 	y.ledger.returnTo(last)
 	y.monitor.alerts.forgetSince(last.began)
 	y.newDisk()
+	y.monitor.noteRestore()
 	y.run("restore", last.file)
 	if now := y.start(); now.OperatorKey != y.first.OperatorKey || now.Ingest != y.first.Ingest {
 		y.Error("the restored server prints other keys or addresses")

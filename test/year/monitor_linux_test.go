@@ -24,6 +24,8 @@ const (
 	// deliveryTime is what an alert may take beyond the time for which the API holds it back.
 	deliveryTime = 15 * time.Second
 	probePause   = time.Second / 2
+	// reportTime is what a service gets to report after a restore, less the second to which the times of alerts are rounded down.
+	reportTime = 9 * time.Second
 )
 
 // lingering are the conditions that tell of an event, and so stay for [condition.Linger] after it.
@@ -55,6 +57,7 @@ type monitor struct {
 	clients     map[string]*probe
 	health, api probe
 	apiStarted  time.Time
+	restored    time.Time // when the last restore began
 	raised      []fleet.Raised
 	lastRaised  map[condition.Code]time.Time // when the API last listed each
 	reported    map[string]bool              // the violations so far
@@ -167,11 +170,20 @@ func (m *monitor) judge() {
 		m.violation("all clients have been served for %v, and the health address still fails", showWithin)
 	}
 	for _, d := range m.alerts.open() {
+		if d.Type == fleet.ServiceDown && d.At.After(m.restored) && d.At.Before(m.restored.Add(reportTime)) {
+			m.violation("%s is reported as down before it could report to the restored API", d.Node)
+		}
 		heldBack := []time.Time{m.lastRaised[d.Kind().Code], d.arrived.Add(fleet.Quiet), m.api.since, m.apiStarted.Add(fleet.StartGrace)}
 		if m.api.err == nil && m.api.last.Sub(slices.MaxFunc(heldBack, time.Time.Compare)) > deliveryTime {
 			m.violation("the alert %s about %q has not ended, although its condition has", d.Type, d.Node)
 		}
 	}
+}
+
+func (m *monitor) noteRestore() {
+	m.mu.Lock()
+	defer m.mu.Unlock()
+	m.restored = time.Now()
 }
 
 // alerted reports whether the operator has an alert of an outage that began at a time. One that is left from an earlier outage
