@@ -126,6 +126,8 @@ func TestAACStaysInTime(t *testing.T) {
 	t.Parallel()
 	const rate = 48_000
 	const mov = " -f mov -movflags empty_moov -frag_duration 100000"
+	// Audio is sent at once, so each source must fit into the 64 KiB of ffmpeg's pipe. Otherwise a busy machine makes the
+	// encoder fall a second behind, and it rightly skips ahead.
 	for name, c := range map[string]struct {
 		args           string
 		lost, channels int
@@ -133,9 +135,9 @@ func TestAACStaysInTime(t *testing.T) {
 	}{
 		"Opus":                   {"-c:a libopus" + mp4, 0, 1, 0},
 		"a gap of half a second": {"-c:a libopus" + mp4, 25, 1, 0},
-		"AC-3 in 5.1":            {"-c:a ac3 -ac 6 -f mpegts", 5, 2, 256.0 / 48_000},
+		"AC-3 in 5.1":            {"-c:a ac3 -ac 6 -b:a 96k -f mpegts", 5, 2, 256.0 / 48_000},
 		"E-AC-3":                 {"-c:a eac3 -f mpegts", 5, 1, 256.0 / 48_000},
-		"MP2 at 44.1 kHz":        {"-c:a mp2 -ar 44100 -f mpegts", 5, 1, 481.0 / 44_100},
+		"MP2 at 44.1 kHz":        {"-c:a mp2 -ar 44100 -b:a 96k -f mpegts", 5, 1, 481.0 / 44_100},
 		"A-law":                  {"-c:a pcm_alaw -ar 8000" + mov, 5, 1, 0},
 		"mu-law":                 {"-c:a pcm_mulaw -ar 8000" + mov, 5, 1, 0},
 		"FLAC":                   {"-c:a flac -frame_size 1024 -strict -2" + mp4, 5, 1, 0},
