@@ -38,8 +38,8 @@ const (
 // restTime is how long a claim outlasts its recording: until no run can continue the timeline, and twins have read its end.
 const restTime = timeline.MaxBreak + 15*time.Second
 
-// staleTime is the least time for which a resting claim stays, so that it outlasts a stale one of the same archive. A relay ends a
-// dead session after 10 s.
+// staleTime outlasts the stale claims of a machine that has woken from a pause: its relay ends a dead session after 10 s. A resting
+// claim stays at least that long, so that it overrules a stale one of the same archive.
 const staleTime = 15 * time.Second
 
 func (s standing) String() string {
@@ -89,7 +89,7 @@ type claims struct {
 	tag    string
 
 	mu      sync.Mutex                // guards what follows
-	present map[string]bool           // by the tag of each twin
+	present map[string]time.Time      // by the tag of each twin: since when it is there; zero = it is not
 	theirs  map[string]map[claim]bool // by broadcast
 	ours    map[string]ownClaim       // by broadcast
 	left    map[string]time.Time      // by broadcast: when a twin stopped recording it, within timeline.MaxBreak
@@ -98,11 +98,11 @@ type claims struct {
 
 func newClaims(origin *moq.Origin, tag string, twins []string) *claims {
 	c := &claims{
-		origin: origin, tag: tag, present: make(map[string]bool), theirs: make(map[string]map[claim]bool),
+		origin: origin, tag: tag, present: make(map[string]time.Time), theirs: make(map[string]map[claim]bool),
 		ours: make(map[string]ownClaim), left: make(map[string]time.Time),
 	}
 	for _, twin := range twins {
-		c.present[twin] = false
+		c.present[twin] = time.Time{}
 	}
 	return c
 }
@@ -128,8 +128,10 @@ func (c *claims) note(path string, announced bool) {
 	}
 	defer c.changed.Open()
 	switch theirs := (claim{tag, parseStanding(text)}); {
+	case !isClaim && announced:
+		c.present[tag] = cmp.Or(c.present[tag], time.Now())
 	case !isClaim:
-		c.present[tag] = announced
+		c.present[tag] = time.Time{}
 	case announced && c.theirs[broadcast] == nil:
 		c.theirs[broadcast] = map[claim]bool{theirs: true}
 	case announced:
@@ -163,7 +165,8 @@ func (c *claims) about(broadcast string) (about contest, changed <-chan struct{}
 	about.rival = c.rivalLocked(broadcast)
 	_, about.own = c.ours[broadcast]
 	_, about.recent = c.left[broadcast]
-	for tag, present := range c.present {
+	for tag, since := range c.present {
+		present := !since.IsZero()
 		about.company = about.company || present
 		if present && tag < c.tag {
 			about.seniors++
@@ -187,6 +190,14 @@ func (c *claims) rivalLocked(broadcast string) (best claim) {
 	return best
 }
 
+// settled reports whether a twin has been there for staleTime.
+func (c *claims) settled(twin string, now time.Time) bool {
+	c.mu.Lock()
+	defer c.mu.Unlock()
+	since := c.present[twin]
+	return !since.IsZero() && now.Sub(since) >= staleTime
+}
+
 // stake announces this archive's claim, or changes its standing.
 func (c *claims) stake(broadcast string, s standing) {
 	c.mu.Lock()
@@ -205,16 +216,18 @@ func (c *claims) stake(broadcast string, s standing) {
 	}
 }
 
-// beaten reports whether a twin has a better claim than this archive.
-func (c *claims) beaten(broadcast string) bool {
+// beatenBy returns the twin that has a better claim than this archive; "" = none has.
+func (c *claims) beatenBy(broadcast string) (twin string) {
 	c.mu.Lock()
 	defer c.mu.Unlock()
-	return c.beatenLocked(broadcast)
+	return c.beatenByLocked(broadcast)
 }
 
-func (c *claims) beatenLocked(broadcast string) bool {
-	rival := c.rivalLocked(broadcast)
-	return rival.tag != "" && rival.beats(c.ours[broadcast].claim)
+func (c *claims) beatenByLocked(broadcast string) (twin string) {
+	if rival := c.rivalLocked(broadcast); rival.beats(c.ours[broadcast].claim) {
+		return rival.tag
+	}
+	return ""
 }
 
 // expire withdraws the resting claims that are old at a time, or beaten and no longer new.
@@ -224,7 +237,7 @@ func (c *claims) expire(now time.Time) {
 	maps.DeleteFunc(c.left, func(_ string, at time.Time) bool { return now.Sub(at) > timeline.MaxBreak })
 	for broadcast, own := range c.ours {
 		age := now.Sub(own.since)
-		if own.standing == resting && (age >= restTime || age >= staleTime && c.beatenLocked(broadcast)) {
+		if own.standing == resting && (age >= restTime || age >= staleTime && c.beatenByLocked(broadcast) != "") {
 			own.withdraw()
 			delete(c.ours, broadcast)
 		}

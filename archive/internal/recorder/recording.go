@@ -157,6 +157,7 @@ func (r *recording) begin(ctx context.Context, changed <-chan struct{}) error {
 		return err
 	}
 	id := r.identify(ctx)
+	r.outwaitStalePublisher(ctx, id, changed)
 	if next, _ := r.current(); ctx.Err() != nil || r.source.broadcast.Err() != nil || next.broadcast != r.source.broadcast {
 		return errMoved // so the publisher had no chance to prove who it is
 	}

@@ -5,6 +5,7 @@ import (
 	"context"
 	"errors"
 	"slices"
+	"sync"
 	"time"
 
 	"github.com/moqmesh/moqmesh/archive/internal/store"
@@ -82,14 +83,21 @@ func (f *follower) awaitTurn(ctx context.Context, changed <-chan struct{}) bool 
 // leaveTo waits while a twin records the broadcast. It reports false if the source changes first.
 func (f *follower) leaveTo(ctx context.Context, twin claim, changed <-chan struct{}) bool {
 	f.log.Info("a twin is recording", "twin", twin.tag)
-	f.endRuns(ctx, nil)
+	endOwnRuns := sync.OnceFunc(func() { f.endRuns(ctx, nil) })
 	for {
 		about, news := f.claims.about(f.name)
 		if !about.recorded() {
 			return true
 		}
+		var recheck <-chan time.Time
+		if f.doubts(about.rival.tag, time.Now()) {
+			recheck = time.After(time.Second)
+		} else {
+			endOwnRuns()
+		}
 		select {
 		case <-news:
+		case <-recheck:
 		case <-changed:
 			return false
 		case <-ctx.Done():
@@ -151,7 +159,7 @@ func (r *recording) defend(ctx context.Context, now time.Time) error {
 		r.claims.stake(r.name, standing(now.UnixMilli()))
 	}
 	r.turn.quiet, r.turn.defended = isQuiet, now
-	if r.claims.beaten(r.name) {
+	if twin := r.claims.beatenBy(r.name); twin != "" && !r.doubts(twin, now) {
 		return errBeaten
 	}
 	r.reenter(ctx, now)

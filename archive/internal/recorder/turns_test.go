@@ -5,6 +5,7 @@ import (
 	"testing"
 	"time"
 
+	"github.com/moqmesh/moqmesh/internal/replay"
 	"github.com/moqmesh/moqmesh/moq"
 )
 
@@ -19,6 +20,7 @@ func TestClaimDoesNotOutlastAFrozenProcess(t *testing.T) {
 		return r.defend(t.Context(), began.Add(after))
 	}
 	c.stake("cam", standing(began.UnixMilli()))
+	c.note(replay.Segment+"/b", true)
 	c.note(claim{"b", standing(began.Add(16 * time.Second).UnixMilli())}.path("cam"), true)
 	for after := time.Second; after < 20*time.Second; after += time.Second {
 		if err := defend(after); err != nil {
@@ -36,7 +38,7 @@ func TestStaleClaimOfATwinDoesNotWin(t *testing.T) {
 	ours.stake("cam", 2000)
 	ours.note(claim{"a", resting}.path("cam"), true)
 	ours.note(claim{"a", 1000}.path("cam"), true)
-	if ours.beaten("cam") {
+	if ours.beatenBy("cam") != "" {
 		t.Error("a twin that is resting has won with its earlier claim")
 	}
 

@@ -100,8 +100,11 @@ func (r *Recorder) reviewOrphans(now time.Time) (due []*store.Run) {
 		} else if unfinished(run) && now.Sub(since) >= Patience {
 			due = append(due, run)
 		}
+		if !claimed || !run.CutOff() || !r.claims.settled(run.Twin(), now) {
+			continue
+		}
 		// A claim that is much younger than the run's last frame is for a new run, which has yet to be read.
-		if claimed && run.CutOff() && int64(about.rival.standing) <= run.Extent().Last+Patience.Milliseconds() {
+		if int64(about.rival.standing) <= run.Extent().Last+Patience.Milliseconds() {
 			run.Revive()
 		}
 	}

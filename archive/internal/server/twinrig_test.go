@@ -105,6 +105,13 @@ type machine struct {
 	reads    atomic.Int64 // from the bucket
 }
 
+// claims returns the paths that the machine's archive announces for its twin.
+func (m *machine) claims() []string {
+	return slices.DeleteFunc(m.origin.Paths(replay.Segment, moq.Reader{Hidden: true}), func(path string) bool {
+		return !strings.HasPrefix(path, replay.Segment+"/"+m.tag)
+	})
+}
+
 // twins are two machines. Each sees the other's claims, unless they are apart.
 type twins struct {
 	t        *testing.T
@@ -131,9 +138,7 @@ func newTwins(t *testing.T, change ...func(*conf.Config)) *twins {
 func (w *twins) passClaims(from, to *machine) {
 	passed := make(map[string]*moq.Announcement)
 	for now := range timing.Ticks(w.t.Context(), 50*time.Millisecond) {
-		paths := slices.DeleteFunc(from.origin.Paths(replay.Segment, moq.Reader{Hidden: true}), func(path string) bool {
-			return !strings.HasPrefix(path, replay.Segment+"/"+from.tag)
-		})
+		paths := from.claims()
 		if apart := w.apart.Load(); apart != nil && now.Sub(*apart) < idleTimeout {
 			continue
 		} else if apart != nil {
