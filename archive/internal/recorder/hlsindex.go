@@ -3,6 +3,7 @@ package recorder
 import (
 	"context"
 	"encoding/json"
+	"maps"
 	"slices"
 	"strings"
 	"sync/atomic"
@@ -18,12 +19,19 @@ import (
 	"github.com/moqmesh/moqmesh/moq"
 )
 
+// indexTimeout is how long a recording whose media is complete waits for its HLS index.
+const indexTimeout = 2 * time.Second
+
+// isIndex reports whether a track is an HLS index, the publisher's or the archive's.
+func isIndex(track string) bool { return strings.HasSuffix(track, hlsindex.Suffix) }
+
 // hlsIndex is the HLS index that the archive writes for a publisher that has none. Its tracks are recorded like the publisher's, and
 // the replay's catalog names them. The zero value is that of a publisher with an index.
 type hlsIndex struct {
 	tracks  *moq.Broadcast
 	catalog atomic.Pointer[hlsindex.Catalog] // with the indexes; nil = there are none yet
 	changed chan struct{}
+	stopped chan struct{} // is signalled when the indexer has ended or failed
 }
 
 // startIndex begins to write the index of the run, unless the publisher is one of ours.
@@ -33,6 +41,7 @@ func (r *recording) startIndex(ctx context.Context) {
 	}
 	x := &r.index
 	x.tracks, x.changed = moq.NewBroadcast(r.cfg.Origin.Cache(), nil), make(chan struct{}, 1)
+	x.stopped = make(chan struct{}, 1)
 	r.work.Go(func() {
 		defer x.tracks.Close(moq.ErrClosed)
 		for failures := 1; ctx.Err() == nil && r.writeIndex(ctx); failures++ {
@@ -61,7 +70,46 @@ func (r *recording) writeIndex(ctx context.Context) (again bool) {
 		r.index.update(c)
 		signal(r.index.changed)
 	})
+	signal(r.index.stopped)
 	return err != nil
+}
+
+// awaitIndex completes the HLS index of a run whose media has ended. If the run was too short to show its key frame interval, the
+// index is named only at that end, so its tracks have yet to be copied.
+func (r *recording) awaitIndex(ctx context.Context) {
+	if !r.storing() || len(mediaTracks(r.target)) == 0 {
+		return
+	}
+	timeout := time.After(indexTimeout)
+	var indexing <-chan struct{} // nil = the index is the publisher's, or has been named
+	if !slices.ContainsFunc(slices.Collect(maps.Keys(r.tracks)), r.index.has) {
+		indexing = r.index.stopped
+	}
+	for indexing != nil || r.copiesIndex() {
+		select {
+		case <-indexing:
+			indexing = nil
+			r.applyCatalogs(ctx)
+		case result := <-r.resultc:
+			if r.settle(ctx, result) != nil { // the track is another publisher's
+				return
+			}
+		case <-timeout:
+			return
+		case <-ctx.Done():
+			return
+		}
+	}
+}
+
+// copiesIndex reports whether the copy of an HLS index is under way.
+func (r *recording) copiesIndex() bool {
+	for name, t := range r.tracks {
+		if t.stop != nil && isIndex(name) {
+			return true
+		}
+	}
+	return false
 }
 
 func resumeIndex(ctx context.Context, author *hlsindex.Author, t *store.Track) error {

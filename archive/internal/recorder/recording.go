@@ -7,7 +7,6 @@ import (
 	"fmt"
 	"maps"
 	"slices"
-	"strings"
 	"sync"
 	"sync/atomic"
 	"time"
@@ -16,7 +15,6 @@ import (
 	"github.com/moqmesh/moqmesh/archive/internal/store"
 	"github.com/moqmesh/moqmesh/internal/backoff"
 	"github.com/moqmesh/moqmesh/internal/media/events"
-	"github.com/moqmesh/moqmesh/internal/media/hlsindex"
 	"github.com/moqmesh/moqmesh/internal/share"
 	"github.com/moqmesh/moqmesh/internal/share/quota"
 	"github.com/moqmesh/moqmesh/internal/timing"
@@ -147,6 +145,7 @@ func (r *recording) run(ctx context.Context, changed <-chan struct{}) error {
 			return context.Cause(ctx)
 		}
 	}
+	r.awaitIndex(ctx)
 	r.awaitLastEvents(ctx)
 	return nil
 }
@@ -257,7 +256,7 @@ func (r *recording) applyCatalogs(ctx context.Context) {
 		// An index goes on with gaps when its rendition leaves the catalog.
 		if _, ok := listed[name]; !ok && t.stop == nil {
 			delete(r.tracks, name)
-		} else if !ok && t.dropped.IsZero() && !strings.HasSuffix(name, hlsindex.Suffix) {
+		} else if !ok && t.dropped.IsZero() && !isIndex(name) {
 			t.dropped = time.Now()
 		}
 	}
@@ -319,7 +318,7 @@ func (r *recording) start(ctx context.Context, name string) {
 		var err error
 		for failures := 1; ; failures++ {
 			c := trackCopy{broadcast: from, run: r.target, limit: r.limit, name: name, format: format, prove: invented && failures > 1, generated: generated}
-			c.heard, c.twinned = heard, r.claims != nil
+			c.heard, c.storing, c.twinned = heard, r.storing, r.claims != nil
 			c.returned = r.returned && failures == 1
 			if err = c.copy(copying); err == nil || copying.Err() != nil || invented && errors.Is(err, errRenumbered) {
 				break
@@ -366,6 +365,9 @@ func (r *recording) advance(now time.Time) {
 	}
 	_ = r.target.Save()
 }
+
+// storing reports whether the recording has stored a frame. Any goroutine may call it.
+func (r *recording) storing() bool { return r.heard.Load() != 0 }
 
 func (r *recording) anyFinished() bool {
 	for name, t := range r.tracks {

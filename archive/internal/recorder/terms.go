@@ -12,6 +12,7 @@ import (
 	"github.com/moqmesh/moqmesh/archive/internal/store"
 	"github.com/moqmesh/moqmesh/internal/replay"
 	"github.com/moqmesh/moqmesh/internal/share"
+	"github.com/moqmesh/moqmesh/internal/timing"
 	"github.com/moqmesh/moqmesh/moq"
 )
 
@@ -88,7 +89,7 @@ func (c *trackCopy) findFloor(ctx context.Context) (release func(), err error) {
 			return release, err
 		}
 		release = sync.OnceFunc(sub.Close)
-		c.floor, err = newestGroup(ctx, sub, wakec, catalog.IsData(c.format))
+		c.floor, err = c.newestGroup(ctx, sub, wakec)
 		if err != nil {
 			return release, err
 		}
@@ -98,11 +99,11 @@ func (c *trackCopy) findFloor(ctx context.Context) (release func(), err error) {
 
 // newestGroup returns the highest group that a subscription brings within edgeWait of the first, or the end of the
 // track. If a sparse track has been silent for a while, its first group is new, and so are those that follow: it
-// returns that one.
-func newestGroup(ctx context.Context, sub *moq.Subscription, wakec <-chan struct{},
-	sparse bool) (newest uint64, err error) {
+// returns that one. Of an HLS index it returns the first group too, once media is being stored: an index has no media of its own,
+// and HLS lacks the whole run without it.
+func (c *trackCopy) newestGroup(ctx context.Context, sub *moq.Subscription, wakec <-chan struct{}) (newest uint64, err error) {
 	var settled <-chan time.Time
-	began := time.Now()
+	began, sparse := time.Now(), catalog.IsData(c.format)
 	saw := func(group uint64) {
 		if newest = max(newest, group); settled == nil {
 			settled = time.After(edgeWait)
@@ -118,7 +119,11 @@ func newestGroup(ctx context.Context, sub *moq.Subscription, wakec <-chan struct
 		for d, ok := sub.NextDatagram(); ok; d, ok = sub.NextDatagram() {
 			saw(d.Sequence)
 		}
-		if end, _, complete, err := sub.End(); err != nil || complete {
+		end, _, complete, err := sub.End()
+		if settled != nil && isIndex(c.name) && c.storesMedia(ctx, complete) {
+			return newest, nil
+		}
+		if err != nil || complete {
 			return end, err
 		}
 		select {
@@ -129,4 +134,16 @@ func newestGroup(ctx context.Context, sub *moq.Subscription, wakec <-chan struct
 			return 0, context.Cause(ctx)
 		}
 	}
+}
+
+// storesMedia reports whether the recording has stored a frame. With wait it allows some time for that, since an index can end
+// while the other copies are still finding their floors.
+func (c *trackCopy) storesMedia(ctx context.Context, wait bool) bool {
+	const step = 50 * time.Millisecond
+	for waited := time.Duration(0); wait && waited < indexTimeout && !c.storing(); waited += step {
+		if timing.Sleep(ctx, step) != nil {
+			break
+		}
+	}
+	return c.storing()
 }

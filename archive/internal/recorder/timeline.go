@@ -27,6 +27,8 @@ const closeTimeout = 5 * time.Second
 var (
 	errTwinOnAir = errors.New("the timeline ends with a span that another archive has yet to close or continue")
 	errNoFloor   = errors.New("the first group to be recorded is not known yet")
+
+	errEmptyRendition = errors.New("the run has ended without a segment of each rendition")
 )
 
 // join decides which timeline the run belongs to. previous was on the air before it, and may be the same run; nil = none was.
@@ -178,6 +180,9 @@ func (f *follower) number(ctx context.Context, recorded feed.Source, run *store.
 	if previous, ok := timeline.Last(earlier, func(s timeline.Span) bool { return s.HLS != nil }); ok {
 		before = *previous.HLS
 	}
+	if wouldBreakPlaylists(run, s, heads, before) {
+		return errEmptyRendition
+	}
 	if s.HLS, err = before.Next(s.Number, heads); err != nil {
 		f.warn("HLS playlists end at this takeover", "", err)
 	}
@@ -186,6 +191,21 @@ func (f *follower) number(ctx context.Context, recorded feed.Source, run *store.
 	}
 	_ = run.PutSpan(s)
 	return nil
+}
+
+// wouldBreakPlaylists reports whether a short run has ended without a segment of a rendition that the playlists have. The numbers
+// of that rendition would begin anew after it, so its playlist would lose all earlier runs for the sake of a few seconds.
+func wouldBreakPlaylists(run *store.Run, s timeline.Span, heads []timeline.Head, before timeline.Numbering) bool {
+	return run.MediaEnd()-s.From <= hlsindex.MaxTarget && slices.ContainsFunc(heads, func(h timeline.Head) bool {
+		if _, listed := before.Ends[h.HLS.Name]; !listed || h.Record != nil {
+			return false
+		}
+		index := run.Track(h.HLS.Track)
+		if index == nil {
+			return run.Ended()
+		}
+		return index.Ended() && index.Extent().Groups == 0
+	})
 }
 
 func indexedCatalog(ctx context.Context, recorded feed.Source) (hlsindex.Catalog, error) {

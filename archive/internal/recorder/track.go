@@ -39,6 +39,7 @@ type trackCopy struct {
 	format    store.Format // for a track that has none yet
 	prove     bool         // the publisher has to show that this is the track that was recorded so far
 	heard     func()       // is called for each frame that is stored
+	storing   func() bool  // reports whether the recording has stored a frame of any track
 	generated bool         // by the archive itself
 	returned  bool         // the run was off the air, so the groups since its last copy are not missing
 	twinned   bool         // the archive has twins, so it may have begun long after the broadcast

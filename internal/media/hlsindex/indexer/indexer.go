@@ -4,6 +4,7 @@ package indexer
 
 import (
 	"bytes"
+	"cmp"
 	"context"
 	"errors"
 	"maps"
@@ -37,6 +38,7 @@ type indexer struct {
 	mu       sync.Mutex // guards what follows
 	author   *hlsindex.Author
 	catalog  hlsindex.Catalog
+	fullest  hlsindex.Catalog         // the last that has added a track
 	skews    map[string]time.Duration // by track, from its first frame
 	finished bool                     // the publisher has ended the track that was read last
 }
@@ -67,6 +69,9 @@ func Run(ctx context.Context, source feed.Source, author *hlsindex.Author, publi
 	if cause := context.Cause(reading); cause != nil && !errors.Is(cause, feed.Done) {
 		err = cause
 	}
+	if err == nil {
+		err = x.decide()
+	}
 	if err != nil {
 		author.Abort(err)
 		return err
@@ -74,12 +79,33 @@ func Run(ctx context.Context, source feed.Source, author *hlsindex.Author, publi
 	return author.Close()
 }
 
-// list follows a catalog: it reads the tracks that are new, and leaves those that are gone.
-func (x *indexer) list(ctx context.Context, c hlsindex.Catalog) error {
+// decide publishes the catalog of a broadcast that has ended before its target duration was known. That has the tracks which the
+// publisher has taken out of its own catalog as it left.
+func (x *indexer) decide() error {
+	x.mu.Lock()
+	defer x.mu.Unlock()
+	if x.author.Decided() {
+		return nil
+	}
+	x.catalog = x.fullest
+	if err := cmp.Or(x.author.Tracks(tracksOf(x.catalog)), x.author.Decide()); err != nil {
+		return err
+	}
+	x.publishLocked()
+	return nil
+}
+
+func tracksOf(c hlsindex.Catalog) []hlsindex.Track {
 	tracks := make([]hlsindex.Track, len(c.Renditions))
 	for i, r := range c.Renditions {
 		tracks[i] = r.Track
 	}
+	return tracks
+}
+
+// list follows a catalog: it reads the tracks that are new, and leaves those that are gone.
+func (x *indexer) list(ctx context.Context, c hlsindex.Catalog) error {
+	tracks := tracksOf(c)
 	leaving, cancel := context.WithTimeout(ctx, leaveTimeout)
 	defer cancel()
 	for name, r := range x.reading {
@@ -94,12 +120,16 @@ func (x *indexer) list(ctx context.Context, c hlsindex.Catalog) error {
 	}
 	x.mu.Lock()
 	defer x.mu.Unlock()
-	maps.DeleteFunc(x.skews, func(name string, _ time.Duration) bool { return x.reading[name].stop == nil })
+	if x.author.Decided() { // until then, decide may need the skews of tracks that have left
+		maps.DeleteFunc(x.skews, func(name string, _ time.Duration) bool { return x.reading[name].stop == nil })
+	}
 	if err := x.author.Tracks(tracks); err != nil {
 		return err
 	}
 	for _, t := range tracks {
 		if _, ok := x.reading[t.Name]; !ok {
+			x.fullest = c
+			delete(x.skews, t.Name)
 			ctx, stop := context.WithCancel(ctx)
 			x.reading[t.Name] = reader{t.Init, stop, ctx.Done()}
 			x.readers.Go(func() {
