@@ -27,6 +27,8 @@ type Counts struct {
 	AudioLeftOut       atomic.Uint64 // renditions, for each multivariant playlist of a recording
 	Takeovers, Misfits atomic.Uint64 // changes of publisher that have continued the playlists, and that have ended them
 
+	UnindexedRuns, UnavailableRuns, MisfitRuns atomic.Uint64 // that the playlists of a recording lack
+
 	RefusedEvents, InvalidEvents, UnreadableEvents atomic.Uint64
 }
 

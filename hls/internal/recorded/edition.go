@@ -203,18 +203,21 @@ func (r *Recording) readEdition(ctx context.Context, q message.Request, open Ope
 			err = e.add(ctx, runs[i], span)
 		}
 		// A playlist does without a run that is no longer announced, or has no segment. It waits for one that changes relays.
-		if err != nil && !absent(err) {
+		switch {
+		case errors.Is(err, errNoSegment), errors.Is(err, message.ErrNoCMAF):
+			r.reportUnindexed(span)
+		case absent(err):
+			r.reportUnavailable(span)
+		case err != nil:
 			return nil, err
 		}
 	}
 	if len(e.spans) == 0 {
 		return nil, message.ErrNotFound
 	}
-	if all := len(e.spans); q.Finished {
-		e.spans = Playable(e.spans)
-		if len(e.spans) < all {
-			r.Warn("codecs", "the playlist of a recording begins after a change of codec", "run", e.spans[0].Run)
-		}
+	if all := e.spans; q.Finished {
+		e.spans = Playable(all)
+		r.reportMisfits(all[:len(all)-len(e.spans)], e.spans[0])
 	}
 	return e, nil
 }
@@ -237,6 +240,11 @@ func (r *Recording) spansOf(ctx context.Context, q message.Request) (spans []tim
 	last = last.In(q.Edition)
 	spans[len(spans)-1] = last
 	ended = last.Ended || len(spans) < len(t.Spans)
+	for _, s := range spans {
+		if s.HLS == nil {
+			r.reportUnindexed(s)
+		}
+	}
 	spans = slices.DeleteFunc(spans, func(s timeline.Span) bool { return s.HLS == nil })
 	if numbered, ok := timeline.Last(spans, nil); ok && !q.Finished {
 		spans = upstream.PlaylistSpans(spans, numbered)
@@ -264,7 +272,7 @@ func (e *edition) add(ctx context.Context, r *Recording, span timeline.Span) err
 		s.Renditions = append(s.Renditions, own)
 	}
 	if s.Renditions == nil {
-		return message.ErrNotFound
+		return errNoSegment
 	}
 	slices.SortFunc(s.Renditions, func(a, b Rendition) int { return playlist.Compare(a.Rendition, b.Rendition) })
 	if !s.Complete() && e.changed[1] == nil {

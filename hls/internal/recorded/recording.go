@@ -45,11 +45,12 @@ type Recording struct {
 	timeline   *timeline.Timeline // that has the run; nil = not known yet
 	views      map[viewKey]*view
 	events     recordedEvents
+	leftOut    map[string]bool // the runs that have been reported as missing from its playlists
 }
 
 // New returns the recording of a run, which begins to read with Serve.
 func New(base *presentation.Base, id string) *Recording {
-	return &Recording{Base: base, ID: id, span: timeline.First("", id, id), views: make(map[viewKey]*view)}
+	return &Recording{Base: base, ID: id, span: timeline.First("", id, id), views: make(map[viewKey]*view), leftOut: make(map[string]bool)}
 }
 
 // Serve keeps the playlists up to date until the replay is gone, which stops the recording, or until it is stopped.

@@ -80,6 +80,11 @@ var Metrics = []Metric{
 	{"moqmesh_hls_audio_left_out_total", "", "Audio renditions that a recording's index.m3u8 was served without, since the player may not decode them.", true, func(s *Service, put func(float64, ...string)) {
 		put(float64(s.host.Counts.AudioLeftOut.Load()))
 	}},
+	{"moqmesh_hls_runs_left_out_total", "reason", "Runs that the playlists of a recorded timeline lack: no_index, unavailable, or codec (they precede a change of codec).", true, func(s *Service, put func(float64, ...string)) {
+		put(float64(s.host.Counts.UnindexedRuns.Load()), "no_index")
+		put(float64(s.host.Counts.UnavailableRuns.Load()), "unavailable")
+		put(float64(s.host.Counts.MisfitRuns.Load()), "codec")
+	}},
 	{"moqmesh_hls_events_left_out_total", "reason", "Timed events that playlists lack: limit, invalid, or unreadable (the rest of a recorded track).", true, func(s *Service, put func(float64, ...string)) {
 		put(float64(s.host.Counts.RefusedEvents.Load()), "limit")
 		put(float64(s.host.Counts.InvalidEvents.Load()), "invalid")
