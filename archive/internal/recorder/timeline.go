@@ -225,7 +225,7 @@ func (f *follower) closeSpan(ctx context.Context, run *store.Run, offAir bool) {
 		f.warn("run left out of the timeline", "", err)
 	}
 	s, ok := timeline.Last(f.spans(run), nil)
-	if !ok || s.Run != run.ID && (run.Twin() != "" || f.ofTwin(s)) {
+	if !ok || s.Run != run.ID && (run.Twin() != "" || f.leftToTwin(s)) {
 		return
 	}
 	if s.Ended = offAir || s.Ended && s.Run != run.ID; s.Run == run.ID {
@@ -234,6 +234,13 @@ func (f *follower) closeSpan(ctx context.Context, run *store.Run, offAir bool) {
 		}
 	}
 	f.put(s)
+}
+
+// leftToTwin reports whether a span is for a twin to end. That of a run which this archive has cut off is not: the twin may never
+// return.
+func (f *follower) leftToTwin(s timeline.Span) bool {
+	run := f.cfg.Store.Run(f.name, s.Run)
+	return run != nil && run.Twin() != "" && !run.CutOff()
 }
 
 // put stores a span with its run.

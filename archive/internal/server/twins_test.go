@@ -91,6 +91,31 @@ func TestTwinContinuesAPublisherThatStays(t *testing.T) {
 	})
 }
 
+// The broadcast ends just as the twin takes over, so that its run gets no media. Playlists end only if the last span says so.
+func TestTwinEndsATimelineThatItAddsNothingTo(t *testing.T) {
+	twinTest(t, func(w *twins) {
+		a := w.air("cam", "a", w.one, w.two)
+		time.Sleep(25*time.Second + moment)
+		w.lose(w.one)
+		a.stop()
+		b := w.two.publish("cam", "b", "b")
+		a.withdraw()
+		time.Sleep(20 * time.Second)
+		w.two.expectRuns("a@1", "b@2 live")
+		b.end()
+		b.announcement.Withdraw()
+		time.Sleep(time.Minute)
+		for _, when := range []string{"before", "after"} {
+			spans := w.two.store.Timeline("cam", w.two.store.Run("cam", "").TimelineID())
+			if len(spans) != 1 || !spans[0].Ended {
+				w.t.Errorf("%s a restart the timeline is %+v, want one span that has ended it", when, spans)
+			}
+			w.two.stop()
+			w.two.start()
+		}
+	})
+}
+
 func TestTwinIsCutOffAndGoesOnRecording(t *testing.T) {
 	twinTest(t, func(w *twins) {
 		a := w.air("cam", "a", w.one, w.two)
