@@ -27,7 +27,7 @@ type Counts struct {
 	AudioLeftOut       atomic.Uint64 // renditions, for each multivariant playlist of a recording
 	Takeovers, Misfits atomic.Uint64 // changes of publisher that have continued the playlists, and that have ended them
 
-	UnindexedRuns, UnavailableRuns, MisfitRuns atomic.Uint64 // that the playlists of a recording lack
+	UnindexedRuns, UnavailableRuns, IncompatibleRuns atomic.Uint64 // that the playlists of a recording lack
 
 	RefusedEvents, InvalidEvents, UnreadableEvents atomic.Uint64
 }

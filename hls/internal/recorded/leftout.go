@@ -34,7 +34,7 @@ func (r *Recording) reportUnavailable(s timeline.Span) {
 func (r *Recording) reportMisfits(misfits []Span, first Span) {
 	for _, s := range misfits {
 		if r.noteLeftOut(s.Span) {
-			r.Host.Counts.MisfitRuns.Add(1)
+			r.Host.Counts.IncompatibleRuns.Add(1)
 			r.Warn("codecs", "the playlist of a recording begins after a change of codec", "run", first.Run)
 		}
 	}

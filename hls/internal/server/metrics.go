@@ -83,7 +83,7 @@ var Metrics = []Metric{
 	{"moqmesh_hls_runs_left_out_total", "reason", "Runs that the playlists of a recorded timeline lack: no_index, unavailable, or codec (they precede a change of codec).", true, func(s *Service, put func(float64, ...string)) {
 		put(float64(s.host.Counts.UnindexedRuns.Load()), "no_index")
 		put(float64(s.host.Counts.UnavailableRuns.Load()), "unavailable")
-		put(float64(s.host.Counts.MisfitRuns.Load()), "codec")
+		put(float64(s.host.Counts.IncompatibleRuns.Load()), "codec")
 	}},
 	{"moqmesh_hls_events_left_out_total", "reason", "Timed events that playlists lack: limit, invalid, or unreadable (the rest of a recorded track).", true, func(s *Service, put func(float64, ...string)) {
 		put(float64(s.host.Counts.RefusedEvents.Load()), "limit")
