@@ -210,7 +210,8 @@ func (e *Estimator) raise(now time.Time, found evidence, strained bool) {
 	safe := percent(e.full.delivered, AdmitBelow)
 	margin := safe - min(found.load, safe) // the backlog no longer needs it
 	load := found.load + max(e.step, margin/2)
-	e.capacity = max(e.capacity, load*100/AdmitBelow+100) // the table rounds down to whole percents
+	needed := load*100/AdmitBelow + 100    // the table rounds down to whole percents
+	e.capacity = max(needed, e.capacity+1) // only a rise lets shed broadcasts return, even if the link has room
 	e.raiseAt = now.Add(shortestHold + e.Jitter)
 	e.enter(steady, now, 0, found)
 }

@@ -81,6 +81,24 @@ func TestShedsOnceAndComesBack(t *testing.T) {
 	}
 }
 
+// TestRaiseShowsOnALinkWithRoom: far more flows have left than had to. The table lets them return only when the capacity
+// rises, so it must do that although the next step fits already.
+func TestRaiseShowsOnALinkWithRoom(t *testing.T) {
+	l := newLink()
+	l.width = 60 * flowRate
+	for l.Capacity() == 0 {
+		l.run(tick)
+	}
+	l.offered = 5
+	l.run(2 * drainTime)
+	for trial := range 2 {
+		before := l.Capacity()
+		if l.run(shortestHold); l.Capacity() <= before {
+			t.Errorf("trial %d: the capacity is %d after %d", trial+1, l.Capacity(), before)
+		}
+	}
+}
+
 func TestSlowMomentIsCorrected(t *testing.T) {
 	l := newLink()
 	l.width = 20 * flowRate
