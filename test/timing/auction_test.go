@@ -95,6 +95,7 @@ func judgeAuction(t *testing.T, p testbrowser.Page, phase, state string, lines i
 	frames := seen.Frames[min(1, len(seen.Frames)):]
 	var bids, sales []int
 	var offsets []float64
+	var outliers []string
 	for _, line := range seen.Lines {
 		var number, amount int
 		if _, err := fmt.Sscanf(line.Text, "<b>%d bids %d", &number, &amount); err == nil {
@@ -107,7 +108,12 @@ func judgeAuction(t *testing.T, p testbrowser.Page, phase, state string, lines i
 		// Not every line has a frame: the first after a seek are from before its position, and Media Source Extensions
 		// show nothing from a hole in the camera's video up to the next key frame.
 		if i := slices.IndexFunc(frames, func(f auctionFrame) bool { return f.Number == number }); i > 0 {
-			offsets = append(offsets, math.Abs(line.At-frames[i].At))
+			offset := line.At - frames[i].At
+			offsets = append(offsets, math.Abs(offset))
+			if math.Abs(offset) > limit {
+				around := frames[max(i-3, 0):min(i+4, len(frames))]
+				outliers = append(outliers, fmt.Sprintf("%q came %+.0f ms from its frame, among %+v", line.Text, offset, around))
+			}
 		}
 	}
 	for step, numbers := range map[int][]int{every: bids, hammerEvery: sales} {
@@ -122,8 +128,8 @@ func judgeAuction(t *testing.T, p testbrowser.Page, phase, state string, lines i
 	}
 	t.Logf("%s: %d lines, median %.1f ms and at most %.1f ms from their frame",
 		phase, len(offsets), testtiming.Median(offsets), slices.Max(offsets))
-	if slices.Max(offsets) > limit {
-		t.Errorf("%s: want at most %d ms, got %.0f", phase, limit, offsets)
+	if len(outliers) > 0 {
+		t.Errorf("%s: want at most %d ms, got %.0f\n%s", phase, limit, offsets, strings.Join(outliers, "\n"))
 	}
 	// A video element reports a frame up to one refresh after it has appeared, so single steps of mediaTime can be off.
 	const span = 6
