@@ -11,7 +11,7 @@ import (
 // A machine that wakes from a pause announces the claims and publishers that it had, until it notices that they are gone. At first
 // that looks like a machine that was only cut off. This file keeps the archive that has taken over from ending its run for them.
 
-// stalePublisherWait outlasts a publisher that has woken without its encoder. An ingest gives way after a second without media, and
+// stalePublisherWait outlasts a publisher that has woken without its encoder. An ingest withdraws it after a second without media, and
 // relays follow within another.
 const stalePublisherWait = 3 * time.Second
 

@@ -217,7 +217,7 @@ func (r *Recording) readEdition(ctx context.Context, q message.Request, open Ope
 	}
 	if all := e.spans; q.Finished {
 		e.spans = Playable(all)
-		r.reportMisfits(all[:len(all)-len(e.spans)], e.spans[0])
+		r.reportIncompatible(all[:len(all)-len(e.spans)], e.spans[0])
 	}
 	return e, nil
 }

@@ -30,9 +30,9 @@ func (r *Recording) reportUnavailable(s timeline.Span) {
 	}
 }
 
-// reportMisfits reports the spans that a finished playlist lacks because their codecs are not those of its first.
-func (r *Recording) reportMisfits(misfits []Span, first Span) {
-	for _, s := range misfits {
+// reportIncompatible reports the spans that a finished playlist lacks because their codecs are not those of its first.
+func (r *Recording) reportIncompatible(spans []Span, first Span) {
+	for _, s := range spans {
 		if r.noteLeftOut(s.Span) {
 			r.Host.Counts.IncompatibleRuns.Add(1)
 			r.Warn("codecs", "the playlist of a recording begins after a change of codec", "run", first.Run)
