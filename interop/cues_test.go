@@ -112,7 +112,7 @@ func firstPlaylist(t *testing.T, index string) (*hlscheck.Playlist, error) {
 }
 
 // awaitSlidingWindow waits until the playlists of a broadcast have lost their first segments. Until then its audio can
-// begin before its video, which Shaka Player gets wrong; see "Date ranges" in docs/reference/hls.md.
+// begin before its video, which Shaka Player gets wrong; see docs/reference/players.md.
 func awaitSlidingWindow(t *testing.T, index string) {
 	t.Helper()
 	testproc.Eventually(t, "the window moves", func() error {

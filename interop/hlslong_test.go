@@ -42,7 +42,7 @@ func awaitPlaylist(t *testing.T, url string) (body []byte) {
 func TestHLSInterruptions(t *testing.T) {
 	t.Run("in order", func(t *testing.T) { playInterruptions(t, "ultrafast", "s.ended") })
 	// These two halves overlap by a frame, which leaves 33 ms without audio. hls.js 1.7 then plays to the end without reporting it;
-	// see the limits in docs/tasks/hls.md.
+	// see docs/reference/players.md.
 	t.Run("B-frames", func(t *testing.T) {
 		playInterruptions(t, "veryfast", "document.querySelector('video').duration - s.time < 0.3")
 	})
