@@ -35,8 +35,8 @@
 //     later announcement (order.go).
 //  5. A second route is one that its neighbour uses anyway (protect.go).
 //
-// docs/internals/routing-rules.md says why routes then come to rest and form no loop, what applies without metrics, and what
-// each damper is for. property_test.go checks that on random meshes.
+// docs/internals/routing-rules.md says why routes then come to rest and form no loop, and what applies without metrics.
+// property_test.go checks that on random meshes. README.md says what each damper is for.
 //
 // A relay that has a subscription, or had one within 5s, offers its serving route at warm 0. Whether that discount
 // counts is decided by the relay that chooses.

@@ -8,7 +8,7 @@ import (
 	"time"
 )
 
-// Check names something that the judge demands; docs/internals/simulator.md defines each.
+// Check names something that the judge demands; README.md defines each.
 type Check string
 
 // Checks of what viewers receive.

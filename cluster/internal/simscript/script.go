@@ -1,6 +1,6 @@
 // Package simscript is the language in which tests describe a simulated mesh and its faults. [Parse] reads a script,
 // [Random] makes one from a seed, and [Shrink] shortens one that fails. Package simmesh runs them, and
-// docs/internals/simulator.md is the reference. It is for tests only.
+// ../simmesh/README.md is the reference. It is for tests only.
 package simscript
 
 import (

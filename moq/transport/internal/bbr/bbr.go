@@ -13,7 +13,7 @@
 //     Reno or CUBIC. It then grows and yields as they do ([Compete]), until the queue is gone.
 //
 // Estimators and detectors turn acknowledgements into events, and [Sender.transition] turns those into phases.
-// docs/reference/congestion-control.md describes the phases and the known limits, and README.md the detectors.
+// docs/reference/congestion-control.md describes the phases, and README.md the detectors and the known limits.
 //
 // The package knows no QUIC library. Times are since any moment up to [New]. A Sender serves
 // one path and one goroutine.

@@ -24,7 +24,7 @@ type bound struct {
 func atLeast(m metric, least float64) bound { return bound{m, least, math.Inf(1)} }
 func atMost(m metric, most float64) bound   { return bound{m, 0, most} }
 
-// expect simulates a scenario in a subtest. With -v it prints the figures of docs/reference/congestion-control.md.
+// expect simulates a scenario in a subtest. With -v it prints the figures of README.md.
 func expect(t *testing.T, name string, c scenario, want ...bound) {
 	t.Helper()
 	testtool.SlowWithRace(t)
