@@ -11,6 +11,12 @@ const Interval = 5 * time.Second
 // Publisher is the [Sample.Upstream] of a broadcast that a relay gets from a client, not from another relay.
 const Publisher = "publisher"
 
+// The values of [Sample.Switch] at an ingest, whose encoder's connection has ended before the broadcast.
+const (
+	Closed = "closed" // by the encoder or its host
+	Lost   = "lost"   // by a timeout
+)
+
 // Sample is what one observer has measured between two moments. Absent fields are zero, or do not apply to the observer.
 // Its JSON is both uploaded and stored.
 type Sample struct {
@@ -31,7 +37,7 @@ type Sample struct {
 	// Upstream is the [Series.Hop] of the relay that the broadcast came from at the start of the sample, or [Publisher]. If a
 	// stall has outlasted that route, it is the one on which the stall began. "" = unknown.
 	Upstream string `json:"upstream,omitempty"`
-	// Switch is why the broadcast left that route, as a route.Cause; "" = it did not.
+	// Switch is why the broadcast left that route, as a route.Cause, or [Closed] or [Lost]; "" = it did not.
 	Switch string `json:"switch,omitempty"`
 
 	Network `json:"network,omitzero"`

@@ -1,0 +1,144 @@
+package diagnosis
+
+import (
+	"time"
+
+	"github.com/moqmesh/moqmesh/internal/evidence"
+)
+
+// maxHops ends the tracing of routes that formed a loop for a moment.
+const maxHops = 32
+
+// trace returns the cause of a stall at a part of the fleet.
+func (p *Path) trace(now time.Time, at stall) cause {
+	for range maxHops {
+		sample := at.sample()
+		candidates, adjacent := p.upstreamOf(at.series, sample)
+		up := look(now, candidates, spanOf(sample))
+		if isSource(at.series, sample, up) {
+			return blameSource(at)
+		}
+		if !explains(up.signs.StalledMs, sample.StalledMs) {
+			return blameHop(at, up, adjacent)
+		}
+		at = up.worst
+	}
+	return cause{reason: unexplained, at: at.series}
+}
+
+// upstreamOf returns the series from whose observers a sample's media came. adjacent is false if there may be relays in between.
+func (p *Path) upstreamOf(s *evidence.Series, sample evidence.Sample) (found []*evidence.Series, adjacent bool) {
+	// A transcoder's samples are about its input, which is the source itself.
+	transcoded := sample.Transcoded && s.Observer != evidence.Transcoder
+	if s.Observer == evidence.Ingest {
+		return nil, false
+	}
+	if sample.Upstream != "" && sample.Upstream != evidence.Publisher {
+		if found = matching(p.byHop[sample.Upstream], s.Path, transcoded); len(found) > 0 {
+			return found, true
+		}
+	}
+	return p.sources(s.Path, transcoded), sample.Upstream == evidence.Publisher
+}
+
+// sources returns the series of the services that publish a broadcast or its transcoded renditions; "" = of any path.
+func (p *Path) sources(path string, transcoded bool) (found []*evidence.Series) {
+	observer := evidence.Ingest
+	if transcoded {
+		observer = evidence.Transcoder
+	}
+	for _, s := range p.byObserver[observer] {
+		if path == "" || s.Path == path {
+			found = append(found, s)
+		}
+	}
+	return found
+}
+
+// matching returns those series that are about a broadcast, or about its transcoded renditions.
+func matching(all []*evidence.Series, path string, transcoded bool) (found []*evidence.Series) {
+	for _, s := range all {
+		if s.Path == path && s.Samples[0].Transcoded == transcoded {
+			found = append(found, s)
+		}
+	}
+	return found
+}
+
+// isSource reports whether an observer got the media straight from the encoder.
+func isSource(s *evidence.Series, sample evidence.Sample, up view) bool {
+	noIngest := up.series == nil && up.stopped == nil && !up.awaited
+	return s.Observer == evidence.Ingest || sample.Upstream == evidence.Publisher && !sample.Transcoded && noIngest
+}
+
+// throughStall returns the samples from just before a stall to just after it. A connection that was cut shows its loss only once
+// packets arrive again.
+func throughStall(at stall) []evidence.Sample {
+	samples := at.series.Samples
+	first, end := at.index, at.index+1
+	for first > 0 && stalledThroughout(samples[first]) {
+		first--
+	}
+	for end < len(samples) && stalledThroughout(samples[end]) {
+		end++
+	}
+	return during(at.series, span{samples[first].From, samples[end-1].To}.widened())
+}
+
+// blameSource tells an encoder from its uplink. Only a connection that is known to have worked convicts the encoder.
+func blameSource(at stall) cause {
+	samples := throughStall(at)
+	own := signs(samples)
+	c := cause{at: at.series}
+	switch {
+	case explains(own.PausedMs, at.sample().StalledMs):
+		c.reason = overloaded
+	case own.Impaired():
+		c.reason = poorUplink
+	case own.OutOfCPU():
+		c.reason = overloaded
+	case own.Switch == evidence.Closed:
+		c.reason = lateEncoder
+	case at.series.SeesNetwork && own.Switch != evidence.Lost && heardAfter(samples, at.sample()):
+		c.reason = lateEncoder
+	default:
+		c.reason = silentSource
+	}
+	return c
+}
+
+// heardAfter reports whether packets have arrived since a stall began.
+func heardAfter(samples []evidence.Sample, stalled evidence.Sample) bool {
+	for _, s := range samples {
+		if s.Packets > 0 && (s.From >= stalled.To || s.From == stalled.From && stalledThroughout(s)) {
+			return true
+		}
+	}
+	return false
+}
+
+// blameHop finds the cause of a stall that the observer before did not have.
+func blameHop(at stall, up view, adjacent bool) cause {
+	own, stalledMs := signs(throughStall(at)), at.sample().StalledMs
+	here := cause{reason: overloaded, at: at.series}
+	there := cause{reason: overloaded, at: up.series}
+	switch {
+	case explains(up.signs.PausedMs, stalledMs):
+		return there
+	case explains(own.PausedMs, stalledMs):
+		return here
+	case up.stopped != nil && !up.covered:
+		return cause{reason: died, at: up.stopped}
+	case up.awaited && !up.covered:
+		return cause{reason: awaited, at: at.series}
+	case !up.covered || !adjacent:
+		return cause{reason: unexplained, at: at.series}
+	case up.series.Observer == evidence.Transcoder && !own.Lossy():
+		return there
+	case up.signs.OutOfBandwidth(), up.signs.OutOfCPU() && !own.Lossy():
+		return there
+	case own.OutOfCPU():
+		return here
+	}
+	return cause{reason: poorLink, at: at.series, upstream: up.series}
+}

@@ -1,0 +1,213 @@
+package diagnosis
+
+import (
+	"slices"
+	"time"
+
+	"github.com/moqmesh/moqmesh/internal/controlapi/apitypes"
+	"github.com/moqmesh/moqmesh/internal/evidence"
+)
+
+const (
+	// minViewerHarmMs is the shortest freeze of a viewer that is a fault.
+	minViewerHarmMs = 1000
+	// hlsLagMs is how much later than the server an HLS player can stall, because it waits for whole segments.
+	hlsLagMs = 10_000
+	// frameMs is what a dropped frame is taken to cost.
+	frameMs = 33
+)
+
+// transportHLS is the [evidence.Series.Transport] of a player that plays HLS.
+const transportHLS = "hls"
+
+// viewer has the series of one viewer, and judges them against the stream's.
+type viewer struct {
+	path              *Path
+	now               time.Time
+	sessions, players []*evidence.Series
+}
+
+func newViewer(series []evidence.Series) (v viewer) {
+	for i := range series {
+		switch s := &series[i]; {
+		case len(s.Samples) == 0:
+		case s.Observer == evidence.Session:
+			v.sessions = append(v.sessions, s)
+		case s.Observer == evidence.Player:
+			v.players = append(v.players, s)
+		}
+	}
+	return v
+}
+
+// Viewer judges one viewer. While its player reports, that decides whether there was a fault, since only the player knows its buffer.
+// At other times the relay's measurements do.
+func (p *Path) Viewer(q Question, series []evidence.Series) apitypes.Answer {
+	v := newViewer(series)
+	v.path, v.now = p, q.Now
+	var found []fault
+	for _, s := range v.players {
+		found = append(found, faults(s, q.period(), minViewerHarmMs, screenHarm, v.blame)...)
+	}
+	for _, s := range v.sessions {
+		found = append(found, v.sessionFaults(s, q.period())...)
+	}
+	good := "The relay delivered the stream in time. The player did not report."
+	if measured(v.players, q.period()) {
+		good = "The video played without a freeze."
+	}
+	return answer(q, measured(slices.Concat(v.sessions, v.players), q.period()), found, good)
+}
+
+// screenHarm returns for how long a player did not show what it should have.
+func screenHarm(s evidence.Sample) int64 {
+	harm := s.StalledMs
+	if s.Stuttering() {
+		harm = max(harm, min(s.DroppedFrames*frameMs, s.LengthMs()))
+	}
+	if s.Error != "" {
+		harm = max(harm, minViewerHarmMs)
+	}
+	return harm
+}
+
+// sessionFaults returns the faults of a session, and of its relay, at times about which no player has reported.
+func (v viewer) sessionFaults(s *evidence.Series, in span) []fault {
+	in = span{max(in.from, s.Samples[0].From), min(in.to, v.presentUntil(s))}
+	if in.length() <= 0 {
+		return nil
+	}
+	found := faults(s, in, minViewerHarmMs, sessionHarm, v.blame)
+	for _, edge := range v.path.byHop[s.Hop] {
+		for _, f := range v.path.faultsAt(v.now, edge, in) {
+			if reads(s, edge, f.span) && f.overlap(in) > f.length()/2 {
+				found = append(found, f)
+			}
+		}
+	}
+	return slices.DeleteFunc(found, func(f fault) bool { return look(v.now, v.players, f.span).covered })
+}
+
+// presentUntil returns until when a session had its viewer. One that falls silent and never returns has left, as by closing a
+// laptop. The last samples of an open session may still be on their way.
+func (v viewer) presentUntil(s *evidence.Series) int64 {
+	last := len(s.Samples) - 1
+	end := s.Samples[last].To
+	if !s.Ended {
+		return end + Settle.Milliseconds()
+	}
+	if measured(slices.Concat(v.sessions, v.players), span{end + slackMs, end + Margin.Milliseconds()}) {
+		return end
+	}
+	first := last + 1
+	for first > 0 && s.Samples[first-1].WaitedMs >= s.Samples[first-1].LengthMs()*9/10 {
+		first--
+	}
+	if first > last {
+		return end
+	}
+	return s.Samples[max(0, first-1)].From // the silence began within this sample
+}
+
+// sessionHarm returns for how long a relay could not deliver to a viewer.
+func sessionHarm(s evidence.Sample) int64 {
+	if s.DroppedGroups > 0 && s.Impaired() {
+		return max(s.WaitedMs, groupMs)
+	}
+	return s.WaitedMs
+}
+
+// reads reports whether a session got the broadcast of a relay's series in a span: the source, or its transcoded renditions.
+func reads(session, edge *evidence.Series, in span) bool {
+	samples := during(session, in.widened())
+	if len(samples) == 0 {
+		samples = session.Samples[len(session.Samples)-1:]
+	}
+	return sum(samples).Transcoded || !edge.Samples[0].Transcoded
+}
+
+// servers returns the series of the relays or HLS servers that delivered to the viewer in a span. adjacent is false if those are
+// unknown, and the series are of the stream's source.
+func (v viewer) servers(at *evidence.Series, in span) (found []*evidence.Series, adjacent bool) {
+	if at.Transport == transportHLS {
+		found = v.path.byObserver[evidence.HLS]
+	}
+	for _, s := range v.sessions {
+		open := span{s.Samples[0].From, s.Samples[len(s.Samples)-1].To}
+		if !s.Ended {
+			open.to += Settle.Milliseconds()
+		}
+		for _, edge := range v.path.byHop[s.Hop] {
+			if open.overlap(in.widened()) > 0 && reads(s, edge, in) && !slices.Contains(found, edge) {
+				found = append(found, edge)
+			}
+		}
+	}
+	if len(found) == 0 {
+		return v.path.sources("", false), false
+	}
+	return found, true
+}
+
+// blame returns the cause of a harmful sample of a player or session.
+func (v viewer) blame(at stall) cause {
+	sample, in := at.sample(), spanOf(at.sample())
+	if at.series.Transport == transportHLS {
+		in.from -= hlsLagMs
+	}
+	servers, adjacent := v.servers(at.series, in)
+	server, session := look(v.now, servers, in), look(v.now, v.sessions, in)
+	harm := max(screenHarm(sample), sessionHarm(sample))
+	switch {
+	case explains(server.signs.StalledMs, harm) && at.series.Observer == evidence.Player:
+		return v.path.trace(v.now, server.worst)
+	case explains(server.signs.PausedMs, harm):
+		return cause{reason: overloaded, at: server.series}
+	case server.stopped != nil && adjacent:
+		return cause{reason: died, at: server.stopped}
+	}
+	if c, found := blameLastMile(at, server, session); found {
+		return c
+	}
+	if server.signs.StalledMs > 0 {
+		return v.path.trace(v.now, server.worst)
+	}
+	return blameByElimination(at, server, session, adjacent)
+}
+
+// blameLastMile finds a cause between the server and the screen that shows in a measurement.
+func blameLastMile(at stall, server, session view) (c cause, found bool) {
+	sample, connection := at.sample(), session.signs
+	// A device that is too busy to read also makes the relay wait, so only loss and queueing speak against it.
+	congested := connection.Lossy() || connection.Queueing()
+	hadMedia := sample.StalledMs > 0 && 2*sample.BufferedStallMs >= sample.StalledMs
+	onlyStuttered := sample.Stuttering() && sample.StalledMs < minViewerHarmMs
+	switch {
+	case (hadMedia || onlyStuttered) && !congested:
+		return cause{reason: slowDevice, at: at.series}, true
+	case server.signs.OutOfBandwidth(), server.signs.OutOfCPU() && !connection.Lossy():
+		return cause{reason: overloaded, at: server.series}, true
+	case connection.Impaired():
+		return cause{reason: poorConnection, at: session.series}, true
+	}
+	return c, false
+}
+
+// blameByElimination finds the cause of a player's stall that no measurement of the fleet shows.
+func blameByElimination(at stall, server, session view, adjacent bool) cause {
+	c := cause{reason: unexplained, at: at.series}
+	hls := at.series.Transport == transportHLS
+	serverCleared := adjacent && server.covered
+	switch {
+	case server.awaited && !serverCleared:
+		c.reason = awaited
+	case !serverCleared || at.sample().StalledMs == 0:
+	case hls || session.series != nil && !session.series.SeesNetwork:
+		c.reason = poorConnection
+	case session.covered:
+		c.reason = slowDevice
+	case session.awaited:
+		c.reason = awaited
+	}
+	return c
+}
