@@ -2,11 +2,10 @@ package sessions
 
 import (
 	"context"
-	"runtime"
-	rtm "runtime/metrics"
 	"time"
 
 	"github.com/moqmesh/moqmesh/admission"
+	"github.com/moqmesh/moqmesh/internal/observe"
 	"github.com/moqmesh/moqmesh/internal/proc"
 	"github.com/moqmesh/moqmesh/internal/timing"
 	"github.com/moqmesh/moqmesh/relay/conf"
@@ -58,34 +57,7 @@ func ruleOf(c *conf.Admission) admission.Rule {
 
 // usage reads what the relay has used so far.
 func (t *Table) usage(cpus *proc.CPUs, c *conf.Admission) admission.Usage {
-	u := admission.Usage{At: time.Now(), CPUs: float64(runtime.GOMAXPROCS(0)), MaxSend: c.MaxSendMbps * 1e6 / 8}
-	// Where CPU times are not known the waits have to do.
-	if c, err := cpus.Read(); err == nil {
-		u.Used, u.Idle, u.CPUs = c.Used, c.Idle, min(c.Usable, u.CPUs)
-		u.Periods, u.Throttled = c.Periods, c.Throttled
-	}
-	u.Waits, u.LongWaits = waits()
-	u.Sent = t.Tiers.Sent()
+	u := observe.ReadUsage(cpus)
+	u.Sent, u.MaxSend = t.Tiers.Sent(), c.MaxSendMbps*1e6/8
 	return u
-}
-
-// longWait is how long a goroutine that could run may wait for a CPU.
-const longWait = 20 * time.Millisecond
-
-// waits counts the times that a goroutine had to wait for a CPU since the process began, and
-// those longer than longWait.
-func waits() (all, long uint64) {
-	s := []rtm.Sample{{Name: "/sched/latencies:seconds"}}
-	rtm.Read(s)
-	if s[0].Value.Kind() != rtm.KindFloat64Histogram {
-		return 0, 0
-	}
-	h := s[0].Value.Float64Histogram()
-	for i, n := range h.Counts {
-		all += n
-		if h.Buckets[i] >= longWait.Seconds() {
-			long += n
-		}
-	}
-	return all, long
 }
