@@ -119,6 +119,7 @@ func (w *TrackWriter) WriteObjectDatagram(d Datagram, clock Clock) error {
 		t.cache.unmerged.Add(1)
 	}
 	t.meter.bytes += uint64(len(d.Payload))
+	t.received.add(len(d.Payload), true)
 	w.feed.bytes += uint64(len(d.Payload))
 	t.datagrams.add(d, w.feed)
 	t.changedLocked(g, g.set.datagrams, false)

@@ -124,6 +124,9 @@ func (w *GroupWriter) writeLocked(p []byte) error {
 	}
 	fresh := p[uint64(len(p))-(data.pending-w.left):]
 	g.track.meter.bytes += uint64(len(fresh))
+	if w.feed != nil {
+		g.track.received.add(len(fresh), w.left == 0)
+	}
 	if w.left == 0 {
 		g.track.meter.encoded.add(g, data.frames[len(data.frames)-1].size)
 	}

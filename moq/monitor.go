@@ -33,7 +33,8 @@ type monitor struct {
 	added     bool
 	samples   []sample                 // an empty buffer, or nil while it is in use
 	orphans   map[*Broadcast]time.Time // see orphan.go; when they last had data
-	sampled   time.Time                // zero while there are no flows
+	arrivals  arrivals
+	sampled   time.Time // zero while there are no flows
 	rated     time.Time
 	reported  time.Time    // when the table was last told the bitrates
 	newRates  bool         // a flow has a first bitrate that the table has not been told
@@ -91,6 +92,7 @@ func (o *Origin) TrustLinks() {
 
 // monitorLocked starts or ends the monitoring of a path after a change. n can be nil.
 func (o *Origin) monitorLocked(path string, n *name) {
+	o.watchArrivalLocked(path, n)
 	m := &o.monitor
 	f := m.flows[path]
 	var over []*Neighbour
@@ -172,7 +174,7 @@ func (f *flow) overdue(p progress, now time.Time) (main time.Duration) {
 
 // due returns when to take the next sample; zero = there is nothing to monitor.
 func (m *monitor) due() time.Time {
-	if len(m.flows)+len(m.orphans)+len(m.links) == 0 {
+	if len(m.flows)+len(m.orphans)+len(m.links)+len(m.arrivals.gauges) == 0 {
 		return time.Time{}
 	}
 	return m.sampled.Add(sampleEvery)
@@ -194,6 +196,7 @@ func (o *Origin) sample(now time.Time) {
 	if !due {
 		return
 	}
+	o.sampleArrivals(now)
 	o.sampleOrphans(now, orphans)
 	for i := range samples {
 		if s := &samples[i]; s.b != nil {
@@ -342,6 +345,9 @@ func (n *Neighbour) OnUse(f func()) {
 
 // InUse reports whether the link should be probed: see [Origin.MonitorLinks].
 func (n *Neighbour) InUse() bool { return n.flows.Load() > 0 }
+
+// probed reports whether the peer's host is being asked to answer.
+func (n *Neighbour) probed() bool { return n.InUse() && !n.o.monitor.trusting }
 
 // Overdue reports whether frames that are pulled from the neighbour are overdue, or were a moment ago.
 func (n *Neighbour) Overdue(now time.Time) bool {

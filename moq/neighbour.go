@@ -22,6 +22,7 @@ type Neighbour struct {
 	admits  func(path string) bool         // see AdmitWith; nil = all paths
 	onApart func(path string, untold bool) // see OnApart; guarded by o.mu
 
+	conn    Connection   // nil = unknown
 	trusted atomic.Bool  // the peer belongs to the cluster
 	flows   atomic.Int64 // monitored broadcasts that are pulled from it
 	rtt     atomic.Int64 // a time.Duration; 0 = unknown

@@ -204,10 +204,17 @@ func (t *Track) sampleLocked(elapsed time.Duration) progress {
 // reachedLocked returns the timestamp of the last frame in the oldest group that is still arriving,
 // or else in the newest. The newest alone would hide a narrow link, over which it is sent first.
 func (t *Track) reachedLocked() (timestamp uint64, ok bool) {
-	g := t.edgeLocked()
+	g := t.oldestArrivingLocked()
 	if g == nil {
 		return 0, false
 	}
+	_, timestamp = g.spanLocked()
+	return timestamp, true
+}
+
+// oldestArrivingLocked returns the group that reachedLocked is about, or nil.
+func (t *Track) oldestArrivingLocked() *Group {
+	g := t.edgeLocked()
 	open := 0
 	for _, f := range t.feeds.in[:feedSecond] {
 		if f != nil {
@@ -219,6 +226,5 @@ func (t *Track) reachedLocked() (timestamp uint64, ok bool) {
 			g, open = older, open-len(older.writers)
 		}
 	}
-	_, timestamp = g.spanLocked()
-	return timestamp, true
+	return g
 }

@@ -39,6 +39,7 @@ type Track struct {
 	options   map[SubscribeOptions]int // how many readers have these options
 	feeds     feedSet
 	meter     meter
+	received  received
 	wanted    Demand
 	datagrams datagrams
 	changed   gate.Gate

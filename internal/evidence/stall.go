@@ -44,14 +44,14 @@ func (m *StallMeter) Advance(now time.Time, reached time.Duration, frames int) {
 	}
 	m.learnInterval((reached-m.reached)/time.Duration(max(m.pending, 1)), max(m.pending, 1))
 	m.reached, m.pending = reached, 0
-	if m.steady() {
+	if m.Steady() {
 		m.playhead = max(m.playhead, reached-m.buffer())
 	}
 }
 
 // learnInterval follows the track's frame rate. Once the track is steady, one long gap moves it only a little.
 func (m *StallMeter) learnInterval(interval time.Duration, frames int) {
-	if m.steady() {
+	if m.Steady() {
 		m.interval += (min(interval, 2*m.interval+time.Millisecond) - m.interval) / 8
 		return
 	}
@@ -63,7 +63,8 @@ func (m *StallMeter) learnInterval(interval time.Duration, frames int) {
 	m.interval = max(m.interval, interval)
 }
 
-func (m *StallMeter) steady() bool { return m.frames >= steadyFrames }
+// Steady reports whether frames have followed each other closely enough for their pauses to count.
+func (m *StallMeter) Steady() bool { return m.frames >= steadyFrames }
 
 func (m *StallMeter) buffer() time.Duration { return max(JitterBuffer, bufferedFrames*m.interval) }
 
@@ -71,7 +72,7 @@ func (m *StallMeter) buffer() time.Duration { return max(JitterBuffer, bufferedF
 func (m *StallMeter) play(now time.Time) {
 	elapsed := max(0, now.Sub(m.last))
 	m.last = now
-	if !m.steady() {
+	if !m.Steady() {
 		return
 	}
 	m.playhead += elapsed * playbackSpeed / 100
@@ -87,3 +88,6 @@ func (m *StallMeter) Take(now time.Time) (stalled time.Duration) {
 	stalled, m.stalled = m.stalled, 0
 	return stalled
 }
+
+// RoundUp returns a round trip in milliseconds. One of less than a millisecond becomes 1, since 0 means unknown.
+func RoundUp(rtt time.Duration) int64 { return (rtt + time.Millisecond - 1).Milliseconds() }

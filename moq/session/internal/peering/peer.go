@@ -246,6 +246,7 @@ func (p *Peer) Join(cost route.CostKind, routesTracks func() bool) *moq.Neighbou
 		l.WireCost, l.Trusted, l.Watched, l.Stamp = cost, p.Access.Peer, p.Access.Watched, core.RandomID()
 	})
 	n := p.Link.Join(p.Access.Origin)
+	n.SetConnection(connection{p.Conn})
 	if p.Config.Tracks {
 		n.OnApart(func(path string, untold bool) {
 			if !untold || !routesTracks() {

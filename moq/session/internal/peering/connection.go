@@ -1,0 +1,18 @@
+package peering
+
+import (
+	"github.com/moqmesh/moqmesh/moq"
+	"github.com/moqmesh/moqmesh/moq/session/core"
+)
+
+// connection shows a session's transport to its origin.
+type connection struct{ conn core.Conn }
+
+// Reception implements [moq.Connection].
+func (c connection) Reception() moq.Reception {
+	s := c.conn.Stats()
+	return moq.Reception{RTT: s.RTT, MinRTT: s.MinRTT, Received: s.PacketsReceived, Missed: s.PacketsMissed, CountsMissed: s.CountsMissed}
+}
+
+// Ping implements [moq.Connection].
+func (c connection) Ping() bool { return core.Ping(c.conn) }
