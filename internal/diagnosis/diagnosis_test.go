@@ -1,0 +1,286 @@
+package diagnosis
+
+import (
+	"encoding/json"
+	"math/rand/v2"
+	"strings"
+	"testing"
+	"time"
+
+	"github.com/moqmesh/moqmesh/internal/controlapi/apitypes"
+	"github.com/moqmesh/moqmesh/internal/evidence"
+)
+
+// cases have the answers for the stream and the viewer: "good", or the place and the ids of its ends.
+var cases = []struct {
+	name           string
+	spoil          func(*scene)
+	stream, viewer string
+}{
+	{"nothing", func(*scene) {}, "good", "good"},
+	{"a hiccup that the player's buffer hides", func(s *scene) { at(s.edge).StalledMs = 200 }, "good", "good"},
+	{"loss that does no harm", func(s *scene) { at(s.session).LostPackets = 100 }, "good", "good"},
+	{"a link that stalls for less than the player's buffer", func(s *scene) { freeze(s.edge) }, "link origin-7 edge-7", "good"},
+	{"an encoder that hangs", func(s *scene) { freeze(s.ingest, s.origin, s.edge, s.player) }, "encoder ingest-7", "encoder ingest-7"},
+	{"a lossy uplink", func(s *scene) {
+		freeze(s.ingest, s.origin, s.edge, s.player)
+		at(s.ingest).LostPackets = 200
+	}, "uplink ingest-7", "uplink ingest-7"},
+	{"a cut uplink, whose loss shows only afterwards", func(s *scene) {
+		freeze(s.ingest, s.origin, s.edge, s.player)
+		s.ingest.Samples[faulty+1].StalledMs, s.ingest.Samples[faulty+1].Packets = 5000, 0
+		s.ingest.Samples[faulty+2].LostPackets = 400
+	}, "uplink ingest-7", "uplink ingest-7"},
+	{"an encoder that falls silent for good", func(s *scene) {
+		freeze(s.ingest, s.origin, s.edge, s.player)
+		s.ingest.Samples = s.ingest.Samples[:faulty+1]
+	}, "unknown ingest-7", "unknown ingest-7"},
+	{"an encoder behind a proxy", func(s *scene) {
+		freeze(s.ingest, s.origin, s.edge, s.player)
+		s.ingest.SeesNetwork = false
+	}, "unknown ingest-7", "unknown ingest-7"},
+	{"a publisher without an ingest", func(s *scene) {
+		s.ingest.Samples = nil
+		freeze(s.origin, s.edge, s.player)
+		at(s.origin).WaitedMs = 2500
+	}, "uplink origin-7", "uplink origin-7"},
+	{"a standby encoder that hangs", func(s *scene) { freeze(s.add(newSeries(evidence.Ingest, "spare-7", "", ""))) }, "good", "good"},
+	{"the main encoder hangs beside a standby", func(s *scene) {
+		s.add(newSeries(evidence.Ingest, "spare-7", "", ""))
+		freeze(s.ingest, s.origin, s.edge, s.player)
+	}, "encoder ingest-7", "encoder ingest-7"},
+	{"the link from the ingest", func(s *scene) { freeze(s.origin, s.edge, s.player) }, "link ingest-7 origin-7", "link ingest-7 origin-7"},
+	{"a link", func(s *scene) { freeze(s.edge, s.player) }, "link origin-7 edge-7", "link origin-7 edge-7"},
+	{"a link to another edge", func(s *scene) { freeze(s.add(newSeries(evidence.Relay, "far-7", "7003", "7001"))) }, "link origin-7 far-7", "good"},
+	{"a link, with a player that does not report", func(s *scene) {
+		freeze(s.edge)
+		s.player.Samples = nil
+	}, "link origin-7 edge-7", "link origin-7 edge-7"},
+	{"a link that is cut for longer than the origin waits", func(s *scene) {
+		freeze(s.edge, s.player)
+		for i := faulty + 1; i < intervals; i++ {
+			s.edge.Samples[i].StalledMs, s.player.Samples[i].StalledMs = 5000, 0
+		}
+		s.origin.Samples = s.origin.Samples[:faulty+3]
+	}, "link origin-7 edge-7", "link origin-7 edge-7"},
+	{"a paused origin", func(s *scene) {
+		at(s.origin).PausedMs = 3500
+		freeze(s.edge, s.player)
+	}, "relay origin-7", "relay origin-7"},
+	{"an edge without CPU", func(s *scene) {
+		at(s.edge).Busy = 0.99
+		freeze(s.edge, s.player)
+	}, "relay edge-7", "relay edge-7"},
+	{"an edge whose own link is full", func(s *scene) {
+		at(s.edge).Congested, at(s.session).LostPackets = 0.9, 200
+		freeze(s.player)
+	}, "relay edge-7", "relay edge-7"},
+	{"an origin that dies", func(s *scene) {
+		kill(s.origin)
+		freeze(s.edge, s.player)
+	}, "relay origin-7", "relay origin-7"},
+	{"an edge that dies", func(s *scene) {
+		kill(s.edge, s.session)
+		freeze(s.player)
+	}, "good", "relay edge-7"},
+	{"an origin that reports nothing", func(s *scene) {
+		s.origin.Samples = nil
+		freeze(s.edge, s.player)
+	}, "unknown edge-7", "unknown edge-7"},
+	{"an encoder behind an origin that reports nothing", func(s *scene) {
+		s.origin.Samples = nil
+		freeze(s.ingest, s.edge, s.player)
+	}, "encoder ingest-7", "encoder ingest-7"},
+	{"a slow transcoder", func(s *scene) {
+		worker, atOrigin, atEdge := s.addTranscoder()
+		at(worker).DroppedGroups = 3
+		freeze(atOrigin, atEdge, s.player)
+	}, "transcoder worker-7", "transcoder worker-7"},
+	{"an encoder before a transcoder", func(s *scene) {
+		worker, atOrigin, atEdge := s.addTranscoder()
+		worker.Samples[faulty+1].DroppedGroups = 3
+		freeze(s.ingest, s.origin, worker, atOrigin, atEdge, s.player)
+	}, "encoder ingest-7", "encoder ingest-7"},
+	{"a lossy viewer", func(s *scene) {
+		at(s.session).LostPackets = 250
+		freeze(s.player)
+	}, "good", "viewer_connection"},
+	{"a viewer that the relay waits for, and that does not report", func(s *scene) {
+		at(s.session).WaitedMs = 3000
+		s.player.Samples = nil
+	}, "good", "viewer_connection"},
+	{"a viewer who closes the laptop", func(s *scene) {
+		at(s.session).WaitedMs, s.session.Samples[faulty+1].WaitedMs = 2000, 5000
+		s.session.Samples, s.player.Samples = s.session.Samples[:faulty+2], s.player.Samples[:faulty]
+	}, "good", "good"},
+	{"a device that freezes with media in its buffer", func(s *scene) {
+		freeze(s.player)
+		at(s.player).BufferedStallMs, at(s.session).WaitedMs = 3000, 1000
+	}, "good", "viewer_device"},
+	{"a device that drops frames", func(s *scene) { at(s.player).DroppedFrames = 90 }, "good", "viewer_device"},
+	{"an HLS player that runs dry", func(s *scene) {
+		s.add(newSeries(evidence.HLS, "hls-7", "", "7001"))
+		s.session.Samples, s.player.Transport = nil, "hls"
+		freeze(s.player)
+	}, "good", "viewer_connection"},
+	{"an HLS player that stalls a segment after the encoder", func(s *scene) {
+		freeze(s.ingest, s.origin, s.edge, s.add(newSeries(evidence.HLS, "hls-7", "", "7001")))
+		s.session.Samples, s.player.Transport = nil, "hls"
+		s.player.Samples[faulty+2].StalledMs = 2000
+	}, "encoder ingest-7", "encoder ingest-7"},
+	{"a player that makes up stalls, without a session", func(s *scene) {
+		s.session.Samples = nil
+		freeze(s.player)
+	}, "good", "unknown"},
+}
+
+// brief returns an answer in the form of the cases. An answer with several findings has them all.
+func brief(a apitypes.Answer) string {
+	if a.Verdict != apitypes.VerdictFault {
+		return string(a.Verdict)
+	}
+	var all []string
+	for _, f := range a.Findings {
+		all = append(all, strings.Join(strings.Fields(string(f.Place)+" "+f.Upstream+" "+f.Node), " "))
+	}
+	return strings.Join(all, ", ")
+}
+
+func TestPlaces(t *testing.T) {
+	for _, c := range cases {
+		s := newScene()
+		c.spoil(s)
+		stream, viewer := s.split()
+		if got := brief(Stream(later(), stream)); got != c.stream {
+			t.Errorf("%s: the stream's answer is %q, want %q", c.name, got, c.stream)
+		}
+		if got := brief(Viewer(later(), stream, viewer)); got != c.viewer {
+			t.Errorf("%s: the viewer's answer is %q, want %q", c.name, got, c.viewer)
+		}
+	}
+}
+
+func TestEveryFindingHasEvidenceAndAdvice(t *testing.T) {
+	for _, c := range cases {
+		s := newScene()
+		c.spoil(s)
+		stream, viewer := s.split()
+		for _, f := range append(Stream(later(), stream).Findings, Viewer(later(), stream, viewer).Findings...) {
+			if f.Summary == "" || len(f.Evidence) == 0 || f.Advice == "" || f.ImpairedS <= 0 || !f.From.Before(f.To) {
+				t.Errorf("%s: %+v", c.name, f)
+			}
+		}
+	}
+}
+
+func TestAccountsLearnNoIdsOrLoads(t *testing.T) {
+	q := later()
+	q.Operator = false
+	for _, c := range cases {
+		s := newScene()
+		c.spoil(s)
+		stream, viewer := s.split()
+		text, err := json.Marshal([]any{Stream(q, stream), Viewer(q, stream, viewer), Describe(q, viewer)})
+		if err != nil {
+			t.Fatal(err)
+		}
+		for _, secret := range []string{"-7", `"700`, "% of its"} {
+			if strings.Contains(string(text), secret) {
+				t.Errorf("%s: found %q in %s", c.name, secret, text)
+			}
+		}
+	}
+}
+
+func TestWording(t *testing.T) {
+	s := newScene()
+	freeze(s.edge, s.player)
+	at(s.edge).LostPackets, at(s.edge).RTTMs = 250, 700
+	stream, viewer := s.split()
+	f := Viewer(later(), stream, viewer).Findings[0]
+	got := strings.Join(append([]string{f.Summary}, f.Evidence...), "\n")
+	const want = `The link from the relay origin-7 to the relay edge-7 held the stream up.
+The relay origin-7 received the stream in time.
+The relay edge-7 was without video for 3.0 s.
+50 % of the packets to the relay edge-7 were lost.
+The round trip rose from 30 to 700 ms.
+The player reported frozen video for 3.0 s.`
+	if got != want {
+		t.Errorf("got\n%s\nwant\n%s", got, want)
+	}
+}
+
+// A relay whose samples are still in its outbox is neither dead nor cleared.
+func TestEvidenceOnItsWayIsAwaited(t *testing.T) {
+	s := newScene()
+	kill(s.origin)
+	freeze(s.edge)
+	stream, _ := s.split()
+	q := later()
+	q.Now = time.UnixMilli(at(s.edge).To)
+	if a := Stream(q, stream); a.Place != apitypes.PlaceUnknown || !strings.Contains(a.Summary, "too early") {
+		t.Errorf("got %+v", a)
+	}
+}
+
+func TestOnlyThePeriodCounts(t *testing.T) {
+	s := newScene()
+	freeze(s.edge)
+	stream, _ := s.split()
+	q := later()
+	for from, want := range map[time.Duration]apitypes.Verdict{0: apitypes.VerdictFault, time.Minute: apitypes.VerdictGood, 5 * time.Minute: apitypes.VerdictNoData} {
+		q.From = start.Add(from)
+		if got := Stream(q, stream).Verdict; got != want {
+			t.Errorf("from %v: %s, want %s", from, got, want)
+		}
+	}
+}
+
+func TestFigures(t *testing.T) {
+	s := newScene()
+	freeze(s.edge, s.player)
+	stream, viewer := s.split()
+	want := apitypes.QualityPoint{Start: start, StalledS: 3, Bitrate: 1_000_000, FrameRate: 30, Loss: 0.004, RTTMs: 40}
+	for _, points := range [][]apitypes.QualityPoint{NewPath(stream).Points(later(), time.Minute), ViewerPoints(later(), viewer, time.Minute)} {
+		if len(points) != 2 || points[0] != want || points[1].StalledS != 0 {
+			t.Errorf("got %+v, want two, and first %+v", points, want)
+		}
+	}
+	v := Describe(later(), viewer)
+	if v.Subject != "alice" || v.Node != "edge-7" || v.Region != "east" || v.WatchedS != 120 || v.StalledS != 3 || !v.Reports || !v.FirstSeen.Equal(start) {
+		t.Errorf("got %+v", v)
+	}
+}
+
+// Whatever observers claim, such as routes that form a loop, there is an answer.
+func TestRandomEvidence(t *testing.T) {
+	for seed := range uint64(300) {
+		r := rand.New(rand.NewPCG(seed, 0))
+		s := newScene()
+		s.addTranscoder()
+		stream, viewer := s.split()
+		for _, all := range [][]evidence.Series{stream, viewer} {
+			for i := range all {
+				scramble(r, &all[i])
+			}
+		}
+		for _, a := range []apitypes.Answer{Stream(later(), stream), Viewer(later(), stream, viewer)} {
+			if (a.Verdict == apitypes.VerdictFault) != (len(a.Findings) > 0) || a.Summary == "" {
+				t.Fatalf("seed %d: %+v", seed, a)
+			}
+		}
+	}
+}
+
+func scramble(r *rand.Rand, s *evidence.Series) {
+	sometimes := func(most int64) int64 { return r.Int64N(4) / 3 * r.Int64N(most) }
+	first := r.IntN(len(s.Samples) + 1)
+	s.Samples, s.Ended = s.Samples[first/2:first+r.IntN(len(s.Samples)-first+1)], r.IntN(2) == 0
+	for i := range s.Samples {
+		sample := &s.Samples[i]
+		sample.StalledMs, sample.PausedMs, sample.WaitedMs = sometimes(6000), sometimes(2000), sometimes(6000)
+		sample.DroppedGroups, sample.DroppedFrames, sample.LostPackets = sometimes(5), sometimes(200), sometimes(600)
+		sample.Busy, sample.Congested = float64(sometimes(100))/100, float64(sometimes(100))/100
+		sample.Upstream = []string{"", evidence.Publisher, "7001", "7002"}[r.IntN(4)]
+	}
+}
