@@ -2,7 +2,6 @@ package control
 
 import (
 	"cmp"
-	"strings"
 	"time"
 
 	"github.com/moqmesh/moqmesh/control/internal/services"
@@ -36,9 +35,15 @@ func (b addressBook) directoryNear(region string) services.Directory {
 func (b addressBook) fill(out *Stream, v store.Stream, d services.Directory) {
 	path, credential := token.Join(v.Scope, v.Namespace), hlsCredential(v, apitypes.TokenPlaceholder)
 	out.Ingest, out.HLS, out.Thumbnail = d.Ingest(apitypes.KeyPlaceholder), d.HLS(path, credential), d.Thumbnail(path, credential)
-	if b.publicURL != "" {
-		out.Watch = strings.TrimRight(b.publicURL, "/") + "/watch/" + v.ID
+	out.Watch = b.watchPage(v.ID, "")
+}
+
+// watchPage returns the address of a stream's watch page, with a token unless that is ""; "" = public_url is not set.
+func (b addressBook) watchPage(stream, signed string) string {
+	if b.publicURL == "" {
+		return ""
 	}
+	return apitypes.WatchURL(b.publicURL, stream, signed)
 }
 
 // poster returns the thumbnail for a viewer with a token; "" = a request for it would certainly fail.

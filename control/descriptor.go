@@ -30,6 +30,7 @@ type Descriptor struct {
 	RelayCertSHA256 string            `json:"relay_cert_sha256,omitempty" doc:"SHA-256 fingerprints of certificates to trust, in hex, separated by commas"`
 	Degraded        bool              `json:"degraded,omitempty" doc:"no relay is known to work"`
 	Thumbnail       string            `json:"thumbnail,omitempty" doc:"URL of a recent JPEG of the stream while it is live, for a poster; absent = the stream gets no HLS, or the fleet lacks an HLS server or a transcoder"`
+	Watch           string            `json:"watch,omitempty" doc:"link to the watch page with this token; only from POST /v1/tokens/viewer, and if public_url is set"`
 
 	Steering *selection.Steering `json:"steering,omitempty" doc:"prefer earlier relays that are nearly as fast; absent = take the first that answers"`
 }
@@ -140,10 +141,14 @@ func (s viewerAPI) describe(at selection.Viewer, t store.Token, v store.Stream, 
 		return nil, err
 	}
 	offer := s.tracker.Offer(at, tracker.Viewing{Stream: v.ID, Path: v.Scope + "/" + v.Namespace, Region: v.Region, Token: t.ID}, fresh)
+	watch := ""
+	if fresh && !t.Anonymous {
+		watch = s.addresses.watchPage(v.ID, signed)
+	}
 	return &seated{Status: http.StatusOK, Body: Descriptor{
 		Stream: v.ID, Broadcast: v.Namespace, Token: signed, TokenID: t.ID, ExpiresAt: t.Expires.Unix(), EndsAt: unixOrZero(tokenid.End(t.ID)),
 		Relays: offer.In(v.Scope), Ahead: offer.Ahead, RelayCertSHA256: s.pins.Of(offer.Relays...), Degraded: offer.Degraded, Steering: offer.Steering,
-		Thumbnail: s.addresses.poster(v, t.ID, signed),
+		Thumbnail: s.addresses.poster(v, t.ID, signed), Watch: watch,
 	}}, nil
 }
 

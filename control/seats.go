@@ -34,7 +34,7 @@ type viewerRequest struct {
 	Body struct {
 		Stream  string `json:"stream" maxLength:"200" doc:"st_…"`
 		Subject string `json:"subject,omitempty" maxLength:"128" doc:"the account's id for the viewer, who gets one seat; default: random"`
-		TTL     int64  `json:"ttl_s,omitempty" minimum:"10" maximum:"86400" doc:"lifetime of the token in seconds; its holder can renew it until ends_at"`
+		TTL     int64  `json:"ttl_s,omitempty" minimum:"10" maximum:"604800" doc:"lifetime of the token in seconds; its holder can renew it until ends_at"`
 		EndsAt  int64  `json:"ends_at,omitempty" minimum:"1" maximum:"99999999999" doc:"the time that no renewal passes, in Unix seconds; default: there is none"`
 		Ticket  string `json:"ticket,omitempty" maxLength:"64" doc:"from the last response, if that was to wait"`
 		Address string `json:"address,omitempty" maxLength:"64" doc:"IP address of the viewer, to choose relays nearby; not stored"`
