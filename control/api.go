@@ -139,6 +139,8 @@ func (s *Server) register(api huma.API) {
 
 	add(s, api, call{method: "POST", path: "/v1/fleet/heartbeat", who: meterKey, members: true, name: "heartbeat", summary: "Report the state of a relay and get orders for it",
 		body: heartbeat.MaxBody, sent: reflect.TypeFor[heartbeat.Beat]()}, agents.heartbeat)
+	add(s, api, call{method: "POST", path: apitypes.EvidencePath, who: meterKey, members: true, name: "add-evidence", summary: "Upload what a relay has measured of its broadcasts and viewers",
+		body: maxEvidenceBody, sent: reflect.TypeFor[evidenceReport]()}, s.uploads.evidence.addEvidence)
 	add(s, api, call{method: "POST", path: "/v1/fleet/scope-file", who: meterKey, name: "scope-file", summary: "Get the scope file, for an agent without a relay"}, agents.scopeFile)
 	add(s, api, call{method: "POST", path: apitypes.PollPath, who: meterKey, name: servicePollCall, summary: "Report how a service is, and get what has changed of its rules, limits and scope file", body: maxServiceBody}, s.services.poll)
 	add(s, api, call{method: "POST", path: apitypes.UploadPath, who: meterKey, name: "service-upload", summary: "Upload the usage of a service, or the inventory of an archive", body: maxUploadBody}, s.uploads.upload)

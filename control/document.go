@@ -13,6 +13,7 @@ import (
 	"github.com/moqmesh/moqmesh/control/internal/idempotency"
 	"github.com/moqmesh/moqmesh/internal/build"
 	"github.com/moqmesh/moqmesh/internal/controlapi/apitypes"
+	"github.com/moqmesh/moqmesh/internal/evidence"
 )
 
 // tags group the calls. Generators make a class of each, so a released call keeps its tag.
@@ -79,6 +80,7 @@ func newDocument() *huma.OpenAPI {
 		schemes[string(who)] = &huma.SecurityScheme{Type: "http", Scheme: "bearer", Description: description}
 	}
 	schemas := huma.NewMapRegistry(schemaPrefix, schemaName)
+	schemas.RegisterTypeAlias(reflect.TypeFor[evidence.Report](), reflect.TypeFor[evidenceReport]())
 	doc := &huma.OpenAPI{
 		Info: &huma.Info{
 			Title: "moqmesh control API", Version: build.Read().Version,

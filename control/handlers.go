@@ -12,6 +12,7 @@ import (
 	"github.com/moqmesh/moqmesh/control/internal/onair"
 	"github.com/moqmesh/moqmesh/control/internal/planning"
 	"github.com/moqmesh/moqmesh/control/internal/playback"
+	"github.com/moqmesh/moqmesh/control/internal/quality"
 	"github.com/moqmesh/moqmesh/control/internal/services"
 	"github.com/moqmesh/moqmesh/control/internal/webhook"
 	"github.com/moqmesh/moqmesh/internal/forwarded"
@@ -50,6 +51,8 @@ type handlers struct {
 	rewinders     *rewinderWatcher
 	conditions    *conditionWatcher
 	planning      *planning.Service
+	recorder      *quality.Recorder
+	answers       *quality.Reader
 }
 
 // wire gives each of the handlers its dependencies. Literals without keys do not compile if one is missing.
@@ -79,6 +82,8 @@ func (s *Server) wire(proxies forwarded.Proxies, guard webhook.Guard) {
 		store: s.store, docs: s.docs, tracker: s.tracker, watch: s.watch, agents: agents, rates: rates,
 		services: registry, enforcers: enforcers, planning: s.planning, warn: s.warn,
 	}
+	s.recorder = quality.NewRecorder(quality.Config{Store: s.store.Evidence(), Refused: s.metrics.refuseEvidence, Log: s.log})
+	s.answers = quality.NewReader(s.store.Evidence())
 	s.rewinders = &rewinderWatcher{store: s.store, docs: s.docs, tracker: s.tracker, warn: s.warn}
 
 	s.accounts = accountAPI{s.store, s.docs, s.limits, s.cfg.Account.Transcoding}
@@ -106,7 +111,7 @@ func (s *Server) wire(proxies forwarded.Proxies, guard webhook.Guard) {
 		log: s.log, warn: s.warn, ignored: s.metrics.usageIgnored,
 	}
 	s.usage.writer = ledger.NewWriter(s.store.Ledger(), s.usage.booked)
-	s.uploads = uploadAPI{s.usage, s.store.Inventory()}
+	s.uploads = uploadAPI{s.usage, s.store.Inventory(), evidenceAPI{s.docs, s.recorder, new(quality.Clocks), s.metrics.refuseEvidence}}
 	s.desk = desk{
 		&accountPages{store: s.store, accounts: s.accounts, copies: s.relays.copies}, s.audit, s.players, s.relays, s.tokens, s.streams, s.costs,
 		s.docs, s.tracker, &s.operators, s.explain, new(recentCosts),

@@ -12,6 +12,7 @@ import (
 	"github.com/moqmesh/moqmesh/control/alert"
 	"github.com/moqmesh/moqmesh/control/internal/agentdocs"
 	"github.com/moqmesh/moqmesh/control/internal/planning"
+	"github.com/moqmesh/moqmesh/control/internal/quality"
 	"github.com/moqmesh/moqmesh/control/internal/tracker"
 	"github.com/moqmesh/moqmesh/internal/build"
 	"github.com/moqmesh/moqmesh/internal/controlapi/apitypes"
@@ -30,6 +31,8 @@ type metrics struct {
 	storeErrors  prometheus.Counter
 	usageIgnored prometheus.Counter
 
+	evidenceRefused *prometheus.CounterVec
+
 	webhookAttempts, webhookFailures prometheus.Counter
 }
 
@@ -47,14 +50,23 @@ func newMetrics() *metrics {
 		webhookFailures: prometheus.NewCounter(prometheus.CounterOpts{Name: prefix + "webhook_failures_total", Help: "Attempts to deliver an event to the webhook of an account that failed."}),
 		usageIgnored: prometheus.NewCounter(prometheus.CounterOpts{
 			Name: prefix + "usage_ignored_total", Help: "Reports of sessions that were not counted: older than usage_keep, or beyond the open sessions of one relay."}),
+		evidenceRefused: prometheus.NewCounterVec(prometheus.CounterOpts{
+			Name: prefix + "evidence_refused_total", Help: "Measurements of streams and viewers that were not kept, by reason."}, []string{"reason"}),
+	}
+	for _, why := range quality.Refusals {
+		m.refuseEvidence(why, 0)
 	}
 	info := prometheus.NewGauge(prometheus.GaugeOpts{Name: prefix + "build_info", Help: "Version of the program.", ConstLabels: prometheus.Labels{"version": build.Read().Version}})
 	info.Set(1)
 	for _, t := range fleet.AlertTypes {
 		m.alerts.WithLabelValues(string(t))
 	}
-	m.registry.MustRegister(m.calls, m.seconds, m.alerts, m.limited, m.storeErrors, m.usageIgnored, m.webhookAttempts, m.webhookFailures, info)
+	m.registry.MustRegister(m.calls, m.seconds, m.alerts, m.limited, m.storeErrors, m.usageIgnored, m.evidenceRefused, m.webhookAttempts, m.webhookFailures, info)
 	return m
+}
+
+func (m *metrics) refuseEvidence(why quality.Refusal, series int) {
+	m.evidenceRefused.WithLabelValues(string(why)).Add(float64(series))
 }
 
 // expose creates the series of a call at zero.

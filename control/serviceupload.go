@@ -4,6 +4,7 @@ import (
 	"context"
 	"encoding/json"
 	"net/http"
+	"time"
 
 	"github.com/moqmesh/moqmesh/control/internal/store"
 	"github.com/moqmesh/moqmesh/internal/controlapi/apitypes"
@@ -16,6 +17,7 @@ const maxUploadBody = 16 << 20
 type uploadAPI struct {
 	usage     *usageAPI
 	inventory store.Inventory
+	evidence  evidenceAPI
 }
 
 type serviceUpload struct {
@@ -25,9 +27,14 @@ type serviceUpload struct {
 
 type uploadReceipt struct{ Body apitypes.UploadReceipt }
 
-// upload responds once all parts are stored. After a failure some may be.
+// upload responds once all parts are stored, except the evidence, which is saved later. After a failure some may be.
 func (s uploadAPI) upload(ctx context.Context, in *serviceUpload) (*uploadReceipt, error) {
 	receipt := apitypes.UploadReceipt{Stored: true}
+	if report := in.Body.Evidence; report != nil { // first, since its clock is compared with ours
+		if err := s.evidence.take(ctx, time.Now(), in.ID, *report); err != nil {
+			return nil, err
+		}
+	}
 	if inventory := in.Body.Inventory; inventory != nil {
 		orders, err := s.inventory.Report(ctx, now(), inventory.Archive, inventory.Report)
 		if err != nil {

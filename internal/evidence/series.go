@@ -120,15 +120,15 @@ func (s *Series) Add(next Sample) {
 	if next.From-last.To <= maxJitterMs {
 		next.From = last.To
 	}
-	if alike(*last, next) && !next.Troubled() && (s.Observer.OfViewer() || sameChartStep(*last, next)) {
+	if Alike(*last, next) && !next.Troubled() && (s.Observer.OfViewer() || sameChartStep(*last, next)) {
 		*last = last.Merge(next)
 		return
 	}
 	s.Samples = append(s.Samples, next)
 }
 
-// alike reports whether merging two samples hides neither a gap, a change of route, nor the start or end of trouble.
-func alike(a, b Sample) bool {
+// Alike reports whether merging two samples hides neither a gap, a change of route, nor the start or end of trouble.
+func Alike(a, b Sample) bool {
 	return a.To == b.From && a.Upstream == b.Upstream && a.Transcoded == b.Transcoded &&
 		a.Troubled() == b.Troubled() && (a.StalledMs > 0) == (b.StalledMs > 0)
 }
@@ -170,7 +170,7 @@ func (s *Series) Compact(limit int) {
 
 func mergeCost(a, b Sample) int64 {
 	const unlikePenalty = 100
-	if alike(a, b) {
+	if Alike(a, b) {
 		return b.To - a.From
 	}
 	return unlikePenalty * (b.To - a.From)

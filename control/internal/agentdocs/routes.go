@@ -25,6 +25,7 @@ const usualUpstream = 48
 // have all of them made again for every change.
 type streamDocs struct {
 	streams    func() []store.Route
+	index      func() streamIndex
 	handovers  map[[2]string]ownership.Handover // by scope and name
 	boundaries func() boundaries
 	protected  func() (paths []string, all bool)
@@ -40,6 +41,7 @@ type streamDocs struct {
 
 func newStreamDocs(v store.Shared) *streamDocs {
 	d := &streamDocs{streams: sync.OnceValue(v.EditedRoutes), handovers: byName(v.Handovers)}
+	d.index = sync.OnceValue(func() streamIndex { return newStreamIndex(d.streams()) })
 	d.boundaries = sync.OnceValue(func() boundaries { return newBoundaries(d.streams(), d.handovers) })
 	d.oneViewer = d.idsOf(func(r store.Route) bool { return r.OneViewer })
 	d.withRewind = d.idsOf(func(r store.Route) bool { return r.Rewind })

@@ -1,12 +1,19 @@
 package apitypes
 
-import "encoding/json"
+import (
+	"encoding/json"
+
+	"github.com/moqmesh/moqmesh/internal/evidence"
+)
 
 // The two calls of a service. Each takes the service's id in the parameter "service".
 const (
 	PollPath   = "/v1/fleet/poll"
 	UploadPath = "/v1/fleet/upload"
 )
+
+// EvidencePath takes the [evidence.Report] of a relay, and the relay's id in the parameter "node".
+const EvidencePath = "/v1/fleet/evidence"
 
 // ServicePoll says how a service is, and asks for its state.
 type ServicePoll struct {
@@ -40,9 +47,10 @@ type AccountLimits struct {
 
 // ServiceUpload is what a service has the control API store. Repeating an upload does no harm.
 type ServiceUpload struct {
-	Sessions     json.RawMessage `json:"sessions,omitempty" doc:"sessions that have ended, like the records of POST /v1/usage"`
-	OpenSessions json.RawMessage `json:"open_sessions,omitempty" doc:"totals of open sessions, like the records of POST /v1/usage/running"`
-	Inventory    *Inventory      `json:"inventory,omitempty"`
+	Sessions     json.RawMessage  `json:"sessions,omitempty" doc:"sessions that have ended, like the records of POST /v1/usage"`
+	OpenSessions json.RawMessage  `json:"open_sessions,omitempty" doc:"totals of open sessions, like the records of POST /v1/usage/running"`
+	Inventory    *Inventory       `json:"inventory,omitempty"`
+	Evidence     *evidence.Report `json:"evidence,omitempty" doc:"what it has measured of its streams"`
 
 	_ struct{} `additionalProperties:"true"` // a newer service may say more
 }

@@ -1,0 +1,102 @@
+package quality
+
+import (
+	"cmp"
+	"slices"
+	"sort"
+
+	"github.com/moqmesh/moqmesh/internal/evidence"
+)
+
+// Bounds of the series in one row, or of one observer in the row of a viewer.
+const (
+	maxRowSeries  = 64
+	maxRowSamples = 256
+)
+
+// join adds a part of a series to those of a row, and keeps the row within its bounds. To make room it drops the series that
+// ended first, and returns how many.
+func join(row []evidence.Series, part evidence.Series) (_ []evidence.Series, dropped int) {
+	i := slices.IndexFunc(row, func(s evidence.Series) bool { return s.ID == part.ID })
+	if i < 0 {
+		for ; len(row) >= maxRowSeries; dropped++ {
+			first := slices.MinFunc(row, func(a, b evidence.Series) int { return cmp.Compare(endOf(a), endOf(b)) })
+			row = slices.DeleteFunc(row, func(s evidence.Series) bool { return s.ID == first.ID })
+		}
+		i, row = len(row), append(row, evidence.Series{})
+	}
+	extend(&row[i], part)
+	compact(row, maxRowSamples)
+	return row, dropped
+}
+
+// extend is [evidence.Series.Extend] for parts that come in any order, as they do through several instances.
+func extend(s *evidence.Series, part evidence.Series) {
+	end := endOf(*s)
+	if len(part.Samples) > 0 && endOf(part) < end && s.Encoder != nil {
+		part.Encoder = nil // the series has a newer one
+	}
+	if len(s.Samples) > 0 && len(part.Samples) > 0 && part.Samples[0].From < s.Samples[len(s.Samples)-1].From {
+		known := s.Samples
+		missing := slices.DeleteFunc(slices.Clone(part.Samples), func(sample evidence.Sample) bool { return covers(known, sample) })
+		s.Samples, part.Samples = nil, slices.Concat(known, missing)
+		slices.SortStableFunc(part.Samples, func(a, b evidence.Sample) int { return cmp.Compare(a.From, b.From) })
+	}
+	s.Extend(part)
+	if s.Observer != evidence.Ingest {
+		s.Samples = mergeRuns(s.Samples, func(a, b evidence.Sample) bool { return !a.Troubled() && a.Upstream != evidence.Publisher })
+	}
+}
+
+// covers reports whether one of some samples, which are in order, has the middle of another.
+func covers(samples []evidence.Sample, other evidence.Sample) bool {
+	middle := other.From + other.LengthMs()/2
+	i := sort.Search(len(samples), func(i int) bool { return samples[i].To > middle })
+	return i < len(samples) && samples[i].From <= middle
+}
+
+// mergeRuns merges the neighbours that are [evidence.Alike] and that wanted accepts. Only what arrives from the encoder makes the
+// chart of a stream, so an hour without trouble at any other observer needs just one sample.
+func mergeRuns(samples []evidence.Sample, wanted func(a, b evidence.Sample) bool) []evidence.Sample {
+	merged := samples[:min(len(samples), 1)]
+	for _, next := range samples[len(merged):] {
+		if last := &merged[len(merged)-1]; wanted(*last, next) && evidence.Alike(*last, next) {
+			*last = last.Merge(next)
+		} else {
+			merged = append(merged, next)
+		}
+	}
+	return merged
+}
+
+// compact merges samples of the longest series until all together have at most limit, or each has one.
+func compact(row []evidence.Series, limit int) {
+	within := func(each int) (total int) {
+		for _, s := range row {
+			total += min(len(s.Samples), each)
+		}
+		return total
+	}
+	each := sort.Search(limit, func(each int) bool { return within(each+1) > limit })
+	for i := range row {
+		row[i].Compact(each)
+	}
+}
+
+// endOf returns when the last sample of a series ends; 0 = it has none.
+func endOf(s evidence.Series) int64 {
+	if len(s.Samples) == 0 {
+		return 0
+	}
+	return s.Samples[len(s.Samples)-1].To
+}
+
+// spanOf returns when the first sample of some series begins and the last one ends; 0 = they have none.
+func spanOf(all []evidence.Series) (first, last int64) {
+	for _, s := range all {
+		if len(s.Samples) > 0 {
+			first, last = min(cmp.Or(first, s.Samples[0].From), s.Samples[0].From), max(last, endOf(s))
+		}
+	}
+	return first, last
+}
