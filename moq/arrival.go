@@ -150,6 +150,8 @@ type arrivalGauge struct {
 	tracks map[*Track]*trackGauge
 	last   time.Time // of the last measurement
 
+	stalling bool // the last measurement of the main track has found a stall
+
 	serving upstream    // the current route
 	flowing upstream    // the route at the time when the main track last got further, which is where a stall has begun
 	left    route.Cause // why the broadcast has left flowing, if it has
@@ -174,6 +176,10 @@ func (g *arrivalGauge) measure(now time.Time) bool {
 	if ok {
 		g.add(now, min(now.Sub(before), sampleEvery), main) // a pause of this process is no fault of the link
 	}
+	// A route that ends without a stall has ended with its broadcast.
+	if g.sample.Switch == "" && g.sample.To != 0 && g.serving.from != g.link.from && (g.serving.from != nil || g.stalling) {
+		g.sample.Switch = g.causeOfSwitch()
+	}
 	if (!ok || main.advanced) && g.serving.from != nil {
 		g.flowing = g.serving
 	}
@@ -194,10 +200,15 @@ func (g *arrivalGauge) add(now time.Time, elapsed time.Duration, main trackProgr
 	if g.link.holdsUp(elapsed, main) {
 		g.waited += min(main.stalled, elapsed)
 	}
-	// A route that ends without a stall has ended with its broadcast.
-	if g.serving.from != g.link.from && (g.serving.from != nil || g.stalled > 0) {
-		g.sample.Switch = cmp.Or(g.sample.Switch, g.left.String())
+	g.stalling = main.stalled > 0
+}
+
+// causeOfSwitch tells a publisher that has left from one whose connection has broken, which is the same to the routing table.
+func (g *arrivalGauge) causeOfSwitch() string {
+	if g.left == route.CauseLost && g.sample.Upstream == evidence.Publisher && !g.link.read().Broken {
+		return evidence.Closed
 	}
+	return g.left.String()
 }
 
 // take ends the current sample. ok is false if there is nothing to report.

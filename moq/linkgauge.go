@@ -12,6 +12,8 @@ type Reception struct {
 	// Received counts packets, or over a reliable transport messages. Missed counts those that were lost, if CountsMissed.
 	Received, Missed uint64
 	CountsMissed     bool
+	// Broken says that the connection has ended without either side closing it.
+	Broken bool
 }
 
 // Connection is the transport to a neighbour. Its methods are called concurrently, and must not block.

@@ -11,7 +11,7 @@ const Interval = 5 * time.Second
 // Publisher is the [Sample.Upstream] of a broadcast that a relay gets from a client, not from another relay.
 const Publisher = "publisher"
 
-// The values of [Sample.Switch] at an ingest, whose encoder's connection has ended before the broadcast.
+// The values of [Sample.Switch] at an ingest or a relay, whose publisher's connection has ended before the broadcast.
 const (
 	Closed = "closed" // by the encoder or its host
 	Lost   = "lost"   // by a timeout
