@@ -4,6 +4,8 @@ import (
 	"sync"
 	"sync/atomic"
 	"time"
+
+	"github.com/moqmesh/moqmesh/internal/sidepath"
 )
 
 // Source provides the tracks of a broadcast from elsewhere. Its methods are called without locks
@@ -55,6 +57,12 @@ func NewBroadcast(cache *Cache, source Source) *Broadcast {
 // IsReplay reports whether an origin has the broadcast at a path with the segment ".rewind". Its source is then expected to
 // fetch groups of any age, and those yield to live ones in the cache and on links.
 func (b *Broadcast) IsReplay() bool { return b.replay.Load() }
+
+// IsTranscoded reports whether an origin has the broadcast at the path of a transcoder's renditions.
+func (b *Broadcast) IsTranscoded() bool {
+	path, _ := b.path.Load().(string)
+	return sidepath.Renditions.Within(path)
+}
 
 // Create adds a track. It returns ErrDuplicate if an active track has that name. A track that has
 // ended is replaced: its readers still get the rest of it, new ones get the new track.

@@ -12,6 +12,7 @@ type (
 	Control       = core.Control
 	Counters      = core.Counters
 	Delays        = core.Delays
+	Delivered     = core.Delivered
 	End           = core.End
 	Limit         = core.Limit
 	Limited       = core.Limited

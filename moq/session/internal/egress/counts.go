@@ -19,6 +19,9 @@ type Named interface{ Broadcast() string }
 // sent counts payload.
 func (v *Delivery) sent(bytes int) {
 	v.sender.counters.Load().Egress.Bytes.Add(uint64(bytes))
+	if !v.replay {
+		v.sender.Delivered.Bytes.Add(uint64(bytes))
+	}
 	if v.sender.OnSent == nil {
 		return
 	}

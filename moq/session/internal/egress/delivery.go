@@ -63,6 +63,9 @@ type Delivery struct {
 	reports  bool      // it is told of the groups of frames that it misses
 	rewinder *rewinder // serves it in place of the sender; usually nil
 
+	transcoded bool // it reads the media of a transcoder
+	backlogged bool // it is counted in Sender.backlogged
+
 	queued    bool                                 // guarded by Sender.mu
 	update    atomic.Pointer[moq.SubscribeOptions] // new options that were not applied yet
 	paused    atomic.Bool                          // see Pause
@@ -99,7 +102,7 @@ type Delivery struct {
 func (d *Sender) Deliver(b *moq.Broadcast, key moq.TrackKey, opts moq.SubscribeOptions, peer Subscriber, paused bool) (*Delivery, error) {
 	v := &Delivery{
 		sender: d, peer: peer, opts: opts, priority: opts.Priority, urgency: groupUrgency,
-		donec: make(chan struct{}), since: time.Now(), replay: b.IsReplay(),
+		donec: make(chan struct{}), since: time.Now(), replay: b.IsReplay(), transcoded: isTranscodedMedia(b, key),
 	}
 	v.paused.Store(paused)
 	v.objects, v.layers.top = opts.Objects, moq.DefaultTrackInfo.Priority
@@ -126,6 +129,7 @@ func (d *Sender) Deliver(b *moq.Broadcast, key moq.TrackKey, opts moq.SubscribeO
 		return nil, err
 	}
 	v.sub = sub
+	v.noteBegun()
 	known.Store(true)
 	if !d.mark(v) {
 		sub.Close()

@@ -107,6 +107,7 @@ func (v *Delivery) notify(stream core.SendStream, r moq.GroupReader) {
 // giveUp resets a group that is held up. That discards its header if it has not arrived, so the loss is reported, too.
 func (v *Delivery) giveUp(g *groupSender, code core.StreamCode) {
 	reset(v.sender.counters.Load(), g.unread())
+	v.noteDropped(1)
 	g.stream.Reset(code)
 	g.moving.Lock()
 	defer g.moving.Unlock()
@@ -125,5 +126,6 @@ func (v *Delivery) passOnFailure(g *groupSender, err error) {
 // skipWaiting drops a group that could not be started in time.
 func (v *Delivery) skipWaiting(r *moq.GroupReader) {
 	skip(v.sender.counters.Load(), r.Rest())
+	v.noteDropped(1)
 	v.sub.Miss(r, moq.ErrExpired)
 }

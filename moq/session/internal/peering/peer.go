@@ -141,6 +141,7 @@ func (p *Peer) admit(access core.Access) {
 	l := p.Limits
 	p.Sender.Restrict(l, p.Admitted)
 	egress.CountIn(p.Sender, p.counters)
+	p.Sender.Delivered = cmp.Or(access.Delivered, p.Sender.Delivered)
 	p.Requests.SetMost(int64(l.Requests + l.Subscriptions))
 	p.Watches.SetMost(int64(l.AnnounceRequests))
 	p.HalfOpen = NewHalfOpen(l.Opening)
