@@ -30,6 +30,7 @@ import (
 	"github.com/moqmesh/moqmesh/relay/auth"
 	"github.com/moqmesh/moqmesh/relay/conf"
 	"github.com/moqmesh/moqmesh/relay/internal/accounts"
+	"github.com/moqmesh/moqmesh/relay/internal/collector"
 	"github.com/moqmesh/moqmesh/relay/internal/listener"
 	"github.com/moqmesh/moqmesh/relay/internal/ops"
 	"github.com/moqmesh/moqmesh/relay/internal/sessions"
@@ -86,6 +87,7 @@ type Relay struct {
 
 	adminKey   *source.Source[string] // nil without an admin port
 	adminCerts *certs.Store           // nil where that is plain
+	collector  *collector.Collector   // of evidence for the agent at that port
 	sessionLog *sessionlog.Writer     // nil = none
 	usage      *usage.Meter           // likewise
 
@@ -131,6 +133,7 @@ func New(cfg conf.Relay, opts Options) (*Relay, error) {
 	r.protection.origin = r.origin
 	r.protection.configure(cfg.Cluster)
 	r.sessions = sessions.New(r.cfg.Load, r.log)
+	r.collector = collector.New(r.origin)
 	if err := r.makeCerts(cfg); err != nil {
 		return nil, err
 	}
@@ -172,6 +175,7 @@ func (r *Relay) Run(ctx, kill context.Context) error {
 	}
 	r.ready.Store(false)
 	r.sessions.CloseAll(session.CodeNoError, "relay is shutting down")
+	r.collector.Close(kill) // while the admin port is still open
 	stop()
 	wg.Wait()
 	r.handlers.Wait() // last: nothing accepts any more

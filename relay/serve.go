@@ -159,6 +159,7 @@ func (r *Relay) runSession(ctx context.Context, s *sessions.Session, j *joining)
 		defer s.EndIdle(e)()
 		access.Reads = s.Reads(e)
 	}
+	defer r.measureViewer(s, &access)()
 	metered := r.usage.Session(s.Usage)
 	err = e.Run(ctx, r.cluster.Restrict(access, s.ID, j.setup.Hop))
 	metered.End(session.EndOf(err), sessions.ReasonOf(err))

@@ -1,9 +1,10 @@
 // Package admin is a relay's admin port. Over HTTP, with a key, the agent beside the relay reads its
-// [State], closes sessions and keeps new viewers away.
+// [State], closes sessions, keeps new viewers away and collects evidence.
 //
-//	GET  /v1/state                   -> State
-//	POST /v1/close   {"ids":["…"]}   -> {"closed":1}
-//	POST /v1/cordon  {"on":true}     -> {"on":true}
+//	GET  /v1/state                     -> State
+//	POST /v1/close     {"ids":["…"]}   -> {"closed":1}
+//	POST /v1/cordon    {"on":true}     -> {"on":true}
+//	POST /v1/evidence  {"received":7}  -> EvidenceBatch
 //
 // [Handler] serves a [Relay], [Client] asks it. Errors are {"error":"…"} with status 400,
 // 401, 404, 405 or 413.
@@ -51,6 +52,9 @@ func Handler(r Relay, key func() string) http.Handler {
 		r.Cordon(*in.On)
 		answer(w, http.StatusOK, in)
 	})
+	if source, ok := r.(EvidenceSource); ok {
+		mux.HandleFunc("POST /v1/evidence", serveEvidence(source))
+	}
 	return http.HandlerFunc(func(w http.ResponseWriter, req *http.Request) {
 		if !hasKey(req, key()) {
 			w.Header().Set("WWW-Authenticate", "Bearer")

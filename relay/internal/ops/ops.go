@@ -17,6 +17,7 @@ import (
 	"github.com/moqmesh/moqmesh/internal/certs"
 	"github.com/moqmesh/moqmesh/internal/service/httpserve"
 	"github.com/moqmesh/moqmesh/moq"
+	"github.com/moqmesh/moqmesh/relay/admin"
 	"github.com/moqmesh/moqmesh/relay/auth"
 	"github.com/moqmesh/moqmesh/relay/conf"
 	"github.com/moqmesh/moqmesh/relay/internal/accounts"
@@ -28,6 +29,8 @@ import (
 
 // Relay gives access to the parts of a relay that are shown. It is an [admin.Relay].
 type Relay struct {
+	admin.EvidenceSource
+
 	Config     func() *conf.Relay // in force
 	Log        *slog.Logger
 	Started    time.Time
