@@ -44,6 +44,7 @@ type Meter struct {
 	prober   *prober
 	scopes   *scopePoller        // nil with a node id, or without a scope file
 	usage    *usageupload.Config // nil without a session log
+	evidence *evidenceCarrier    // idle without a node id
 	version  string
 	failures *tasklog.Log
 }
@@ -77,6 +78,7 @@ func New(ctx context.Context, cfg Config, opts Options) (*Meter, error) {
 	}
 	m.apply = &applier{orders: orders, relay: relay(), scopeFile: scopefile.Keeper{Path: cfg.ScopeFile}, coordinator: cfg.CoordinatorFile, failures: failures}
 	m.apply.recall()
+	m.evidence = newEvidenceCarrier(cfg.Node, clients, failures)
 	m.prober = newProber(len(cfg.API), log)
 	for i, api := range clients.apis() {
 		if cfg.Node != "" {
@@ -139,6 +141,7 @@ func (m *Meter) serve(ctx context.Context, ports httpserve.Group) error {
 		g.Go(func() error { return m.watch.run(ctx) })
 		g.Go(func() error { return m.apply.run(ctx) })
 		g.Go(func() error { return m.prober.run(ctx) })
+		g.Go(func() error { return m.evidence.run(ctx) })
 	}
 	for _, b := range m.beats {
 		g.Go(func() error { return b.run(ctx) })

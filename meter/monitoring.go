@@ -41,6 +41,9 @@ func (m *Meter) listen(ctx context.Context) (httpserve.Group, error) {
 		n, _ := m.failures.Count("")
 		return float64(n)
 	})
-	monitoring := httpserve.Monitoring(m.ready, info, failing)
+	dropped := prometheus.NewCounterFunc(prometheus.CounterOpts{
+		Name: "moqmesh_meter_evidence_dropped_total", Help: "Parts of the relay's series that were dropped because no API took them.",
+	}, func() float64 { return float64(m.evidence.queue.dropped.Load()) })
+	monitoring := httpserve.Monitoring(m.ready, info, failing, dropped)
 	return httpserve.Listen(ctx, m.failures.Logger, httpserve.InternalPort(m.cfg.InternalListen, monitoring))
 }
