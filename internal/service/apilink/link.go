@@ -1,5 +1,5 @@
 // Package apilink is how an ingest, an archive, an HLS server or a transcoder talks to the control API. One poll says how the
-// service is, and fetches its state by one revision. One upload call stores its usage and its inventory.
+// service is, and fetches its state by one revision. One upload call stores its usage, its inventory and its evidence.
 package apilink
 
 import (
@@ -56,6 +56,8 @@ type Service struct {
 	// Inventory follows Apply, and sends what has changed of an archive's recordings; nil = the service has none. A service with
 	// an inventory has a link even without a member.id.
 	Inventory func(context.Context, SendInventory) error
+	// Observe begins to measure the service's streams; nil = it has none. It is called only with a member.id.
+	Observe func() Observer
 
 	Failures  *atomic.Uint64    // counts the calls that fail; may be nil
 	Transport http.RoundTripper // nil = the default
@@ -157,6 +159,7 @@ func (l *Link) Start(ctx context.Context) (stop func()) {
 		}
 		keepScopeFile()
 	}
+	work.Go(func() { l.uploadEvidence(lasting) })
 	work.Go(func() {
 		round() // first, so that the API knows the region of the usage that follows
 		work.Go(func() { l.uploadUsage(lasting) })
