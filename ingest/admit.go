@@ -42,6 +42,7 @@ func (s *Server) evict(b *broadcast, why *limitError) {
 		b.encoder.close()
 	}
 	b.encoder, b.over = nil, true
+	b.input.Close(time.Now())
 	b.mu.Unlock()
 	s.forget(b)
 	b.up.abort(why)

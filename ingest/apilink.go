@@ -22,10 +22,12 @@ func (s *Server) join(ctx context.Context, g *errgroup.Group, credentials func()
 	link, err := apilink.New(s.cfg.Member, apilink.Service{
 		Kind: apitypes.IngestService, API: s.cfg.memberAPI(), Transport: s.api, Log: s.log,
 		Ready: func() error { return s.ready(ctx) }, Describe: s.describe, Conditions: check.Report, Apply: s.apply,
+		Observe: func() apilink.Observer { return &s.inputs },
 	})
 	if link == nil || err != nil {
 		return err
 	}
+	g.Go(func() error { return s.pollInputs(ctx) })
 	g.Go(func() error {
 		leave := link.Start(ctx)
 		<-ctx.Done()

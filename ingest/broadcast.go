@@ -12,6 +12,7 @@ import (
 	"sync"
 	"time"
 
+	"github.com/moqmesh/moqmesh/ingest/internal/gauge"
 	"github.com/moqmesh/moqmesh/media"
 	"github.com/moqmesh/moqmesh/moq/wire"
 )
@@ -28,6 +29,7 @@ type broadcast struct {
 	err        error         // why not; this and what follows is read after ready
 	up         *uplink
 	lease      *lease
+	input      gauge.Input
 
 	mu      sync.Mutex    // guards what follows, and what w does
 	w       *media.Writer // set before ready
@@ -179,6 +181,7 @@ func (s *Server) publish(ctx context.Context, b *broadcast, p place) error {
 		b.up.abort(err)
 		return err
 	}
+	s.measure(b)
 	if isKey(b.credential) {
 		b.up.work.Go(func() { s.renew(b, p) })
 	}

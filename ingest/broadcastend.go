@@ -28,6 +28,7 @@ func (s *Server) leaveFor(e *encoder, wait time.Duration) {
 		return
 	}
 	b.encoder = nil
+	b.input.Disconnect(time.Now(), e.timedOut.Load(), ReconnectWindow+stallTime)
 	b.stallLocked()
 	b.wait = time.AfterFunc(wait, func() { s.end(b) })
 }
@@ -54,6 +55,7 @@ func (s *Server) end(b *broadcast) {
 		return
 	}
 	b.over = true
+	b.input.Close(time.Now())
 	b.mu.Unlock()
 	s.forget(b)
 	defer b.lease.release()

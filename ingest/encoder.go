@@ -16,6 +16,7 @@ type encoder struct {
 
 	warnings media.Warnings
 	lost     atomic.Uint64 // packets
+	timedOut atomic.Bool   // its connection has ended in silence
 
 	// b.mu guards these.
 	heard      time.Time // when it connected or sent its last sample
@@ -50,6 +51,7 @@ func (e *encoder) why(err error) error {
 func (e *encoder) Tracks(all []*media.Track) error {
 	return e.with(func(w *media.Writer) error {
 		e.meter.keep(all)
+		e.b.input.Tracks(all)
 		return w.Tracks(time.Now(), all)
 	})
 }
@@ -59,6 +61,7 @@ func (e *encoder) Sample(t *media.Track, s media.Sample) error {
 	return e.with(func(w *media.Writer) error {
 		e.heard = time.Now()
 		e.b.sendingLocked()
+		e.b.input.Sample(e.heard, t, s)
 		if e.meter.add(e.heard, t, s) > longKeyInterval {
 			e.Warn(warnKeys)
 		}

@@ -16,6 +16,7 @@ import (
 
 	"golang.org/x/sync/errgroup"
 
+	"github.com/moqmesh/moqmesh/ingest/internal/gauge"
 	"github.com/moqmesh/moqmesh/internal/certs"
 	"github.com/moqmesh/moqmesh/internal/httpclient"
 	"github.com/moqmesh/moqmesh/internal/logging"
@@ -54,6 +55,9 @@ type Server struct {
 	fromLast   restartNote // what the process before this one has left
 	forNext    noteWriter
 
+	measures bool // whether a control API takes evidence
+	inputs   gauge.Inputs
+
 	limited    [len(limitNames)]atomic.Uint64 // refusals and evictions, in the order of limitNames
 	limitLines throttle.Lines                 // by account
 	refused    throttle.Lines                 // by host
@@ -80,7 +84,8 @@ func newWithin(ctx context.Context, cfg Config, budget int64, log *slog.Logger) 
 	}
 	return &Server{
 		cfg: cfg, log: log, tls: trust, api: httpclient.New(apiTrust.Clone), webTLS: apiTrust.Clone(), live: make(map[string]*broadcast),
-		budget: budget, room: newRoom(budget, cfg.Limits), handshakes: newHandshakes(budget),
+		measures: cfg.API != "" && cfg.Member.Enabled(),
+		budget:   budget, room: newRoom(budget, cfg.Limits), handshakes: newHandshakes(budget),
 		refused: throttle.Lines{Every: time.Minute}, limitLines: throttle.Lines{Every: time.Minute},
 	}, nil
 }

@@ -32,7 +32,7 @@ func (s *Server) listen(ctx context.Context, g *errgroup.Group) error {
 		return errors.New("RTMPS needs tls.cert or tls.acme")
 	}
 	if err := s.listenTCP(ctx, g, "rtmps", s.cfg.RTMPS, func(ctx context.Context, l net.Listener) error {
-		return s.serveRTMP(ctx, tls.NewListener(l, store.TLS()))
+		return s.serveRTMP(ctx, tls.NewListener(gaugedListener{l}, store.TLS()))
 	}); err != nil {
 		return fmt.Errorf("RTMPS: %w", err)
 	}

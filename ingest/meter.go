@@ -30,7 +30,8 @@ type meter struct {
 	second  int64                   // since began, that is being counted
 	seconds [rateSeconds + 1]uint64 // bytes of that and those before it, in a ring
 
-	keys map[*media.Track]keyFrames // of the video tracks that are listed
+	keys   map[*media.Track]keyFrames // of the video tracks that are listed
+	tracks []trackFormat
 }
 
 type keyFrames struct{ last, interval time.Duration }
@@ -43,6 +44,9 @@ func (m *meter) add(now time.Time, t *media.Track, s media.Sample) (interval tim
 	m.advance(now)
 	m.bytes += uint64(len(s.Payload))
 	m.seconds[m.second%int64(len(m.seconds))] += uint64(len(s.Payload))
+	if i := m.index(t); i >= 0 && t.Video {
+		m.tracks[i].rate.add(t.Time(s.DTS))
+	}
 	if !t.Video || !s.Key {
 		return 0
 	}
@@ -53,9 +57,22 @@ func (m *meter) add(now time.Time, t *media.Track, s media.Sample) (interval tim
 	return interval
 }
 
-// keep forgets all other tracks.
+// keep takes the list of tracks, and forgets all others.
 func (m *meter) keep(tracks []*media.Track) {
 	maps.DeleteFunc(m.keys, func(t *media.Track, _ keyFrames) bool { return !slices.Contains(tracks, t) })
+	listed := make([]trackFormat, len(tracks))
+	for i, t := range tracks {
+		listed[i].track = t
+		if known := m.index(t); known >= 0 {
+			listed[i] = m.tracks[known]
+		}
+	}
+	m.tracks = listed
+}
+
+// index returns the place of a track in m.tracks, or -1.
+func (m *meter) index(t *media.Track) int {
+	return slices.IndexFunc(m.tracks, func(f trackFormat) bool { return f.track == t })
 }
 
 func (m *meter) advance(now time.Time) {

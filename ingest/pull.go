@@ -212,6 +212,7 @@ func (s *Server) pullOnce(ctx context.Context, src *source) error {
 		}
 		e.b.offer()
 		for !e.b.up.watched() {
+			e.b.input.Rest(time.Now())
 			if err := e.why(timing.Sleep(ctx, viewerCheck)); err != nil {
 				return err
 			}
@@ -236,10 +237,14 @@ func (s *Server) pullOnce(ctx context.Context, src *source) error {
 	if ctx.Err() != nil {
 		err = context.Cause(ctx)
 	}
-	if e != nil {
-		return e.why(err)
+	if e == nil {
+		return err
 	}
-	return err
+	if errors.Is(err, errUnwatched) {
+		e.b.input.Rest(time.Now())
+	}
+	e.endedWith(err)
+	return e.why(err)
 }
 
 // awaitUnwatched returns errUnwatched once there has been no viewer for viewerGrace, or nil when ctx ends.

@@ -12,6 +12,7 @@ import (
 	"github.com/bluenviron/gortmplib/pkg/message"
 	srt "github.com/datarhei/gosrt"
 
+	"github.com/moqmesh/moqmesh/ingest/internal/gauge"
 	"github.com/moqmesh/moqmesh/internal/media/rtmpchunk"
 )
 
@@ -61,17 +62,22 @@ func (s *Server) pullRTMP(ctx context.Context, src *source, open func() (*encode
 	ctx, cancel := context.WithCancel(ctx) // closes the connections: logging in takes three
 	defer cancel()
 	var conn *limitedConn
+	var link *gauge.TCP
 	dial := func(ctx context.Context, network, _ string) (net.Conn, error) {
 		tcp, err := (&net.Dialer{Timeout: pullTimeout}).DialContext(ctx, network, src.String())
 		if err != nil {
 			return nil, err
 		}
 		context.AfterFunc(ctx, func() { cut(tcp) })
-		c := tcp
+		link = gauge.NewTCP(tcp)
 		if src.url.Scheme == "rtmps" {
-			c = tls.Client(tcp, s.sourceTLS(src))
+			secured := tls.Client(link, s.sourceTLS(src))
+			conn = &limitedConn{secured, rtmpchunk.NewLimiter(secured)}
+			link.SetFraming(gauge.TLSRecords())
+		} else {
+			conn = &limitedConn{link, rtmpchunk.NewLimiter(link)}
+			link.SetFraming(gauge.Parser(conn.limiter.Between))
 		}
-		conn = &limitedConn{c, rtmpchunk.NewLimiter(c)}
 		return conn, conn.SetDeadline(time.Now().Add(handshakeTimeout))
 	}
 	u := *src.url
@@ -98,6 +104,7 @@ func (s *Server) pullRTMP(ctx context.Context, src *source, open func() (*encode
 	if err != nil {
 		return err
 	}
+	arrivesOver(e, link)
 	begun := false
 	return receiveRTMP(func() (message.Message, error) {
 		if begun {

@@ -19,9 +19,9 @@ import (
 	"github.com/bluenviron/gortmplib/pkg/amf0"
 	"github.com/bluenviron/gortmplib/pkg/message"
 
+	"github.com/moqmesh/moqmesh/ingest/internal/gauge"
 	"github.com/moqmesh/moqmesh/internal/backoff"
 	"github.com/moqmesh/moqmesh/internal/media/rtmpchunk"
-	"github.com/moqmesh/moqmesh/internal/rawtcp"
 	"github.com/moqmesh/moqmesh/media"
 )
 
@@ -72,7 +72,8 @@ func (s *Server) takeRTMP(ctx context.Context, conn net.Conn, admitted func()) e
 	defer conn.Close()
 	defer context.AfterFunc(ctx, func() { cut(conn) })()
 	conn.SetDeadline(time.Now().Add(2 * handshakeTimeout))
-	c, err := acceptRTMP(rawtcp.For(conn), conn)
+	from, link, plain := gaugeRTMP(conn)
+	c, err := acceptRTMP(from, conn)
 	if record, ok := errors.AsType[tls.RecordHeaderError](err); ok && record.Conn != nil && record.RecordHeader[0] == rtmpchunk.Plain {
 		return errWantTLS
 	}
@@ -95,7 +96,12 @@ func (s *Server) takeRTMP(ctx context.Context, conn net.Conn, admitted func()) e
 		return fmt.Errorf("handshake: %w", err)
 	}
 	s.publishes(e, rtmpKind(conn), conn.RemoteAddr())
+	if plain {
+		link.SetFraming(gauge.Parser(c.limiter.Between))
+	}
+	arrivesOver(e, link)
 	err = c.receive(e, deadline.extend)
+	e.endedWith(err)
 	if errors.Is(err, errFinished) {
 		var closing sync.WaitGroup
 		closing.Go(func() { linger(conn) })

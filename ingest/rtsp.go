@@ -8,12 +8,14 @@ import (
 	"net"
 	"regexp"
 	"strings"
+	"sync/atomic"
 	"time"
 
 	"github.com/bluenviron/gortsplib/v5"
 	"github.com/bluenviron/gortsplib/v5/pkg/base"
 	"github.com/bluenviron/gortsplib/v5/pkg/liberrors"
 
+	"github.com/moqmesh/moqmesh/ingest/internal/gauge"
 	"github.com/moqmesh/moqmesh/media"
 )
 
@@ -51,6 +53,10 @@ func playOver(ctx context.Context, protocol gortsplib.Protocol, src *source, tru
 	defer cancel(nil)
 	cam, login := &camera{fail: cancel}, &digest{user: src.url.User, refusal: errPassword}
 	defer cam.end()
+	if protocol == gortsplib.ProtocolUDP {
+		cam.udp = new(gauge.Datagrams)
+	}
+	var tcp atomic.Pointer[gauge.TCP] // the last connection, after any redirect
 	c := &gortsplib.Client{
 		Scheme: u.Scheme, Host: u.Host, Protocol: &protocol, UserAgent: "moqmesh-ingest", AnyPortEnable: true,
 		ReadTimeout: pullTimeout, InitialUDPReadTimeout: pullTimeout, WriteTimeout: pullTimeout, TLSConfig: trust,
@@ -58,7 +64,12 @@ func playOver(ctx context.Context, protocol gortsplib.Protocol, src *source, tru
 			if host, _, _ := net.SplitHostPort(addr); !strings.EqualFold(host, src.url.Hostname()) {
 				return nil, errRedirect
 			}
-			return new(net.Dialer).DialContext(ctx, network, addr)
+			conn, err := new(net.Dialer).DialContext(ctx, network, addr)
+			if err != nil {
+				return nil, err
+			}
+			tcp.Store(gaugeFramed(conn, rtspFraming(u)))
+			return tcp.Load(), nil
 		},
 		ListenPacket: func(network, addr string) (net.PacketConn, error) {
 			conn, err := new(net.ListenConfig).ListenPacket(ctx, network, addr)
@@ -92,6 +103,7 @@ func playOver(ctx context.Context, protocol gortsplib.Protocol, src *source, tru
 	if err == nil {
 		var to media.Sink
 		if to, err = open(); err == nil {
+			arrivesOver(to, cam.link(tcp.Load()))
 			err = cam.begin(to)
 		}
 	}
@@ -106,6 +118,21 @@ func playOver(ctx context.Context, protocol gortsplib.Protocol, src *source, tru
 		return context.Cause(ctx)
 	}
 	return explainRTSP(err, login.refusal)
+}
+
+func rtspFraming(u *base.URL) gauge.Framing {
+	if u.Scheme == "rtsps" {
+		return gauge.TLSRecords()
+	}
+	return gauge.Interleaved()
+}
+
+// link returns what the camera's media arrives over, given its connection for RTSP.
+func (cam *camera) link(tcp *gauge.TCP) gauge.Link {
+	if cam.udp != nil {
+		return cam.udp
+	}
+	return tcp
 }
 
 func refusesTransport(err error) bool {

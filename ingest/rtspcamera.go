@@ -18,6 +18,7 @@ import (
 	"github.com/pion/rtcp"
 	"github.com/pion/rtp"
 
+	"github.com/moqmesh/moqmesh/ingest/internal/gauge"
 	"github.com/moqmesh/moqmesh/media"
 )
 
@@ -35,7 +36,8 @@ type camera struct {
 	fail    func(error) // is told what ends them
 	tracks  []cameraTrack
 	ts      *io.PipeReader
-	reading sync.WaitGroup // of ts
+	reading sync.WaitGroup   // of ts
+	udp     *gauge.Datagrams // nil over TCP
 
 	mu     sync.Mutex // guards what follows, and the tracks once they play
 	extras []mediaExtras
@@ -141,10 +143,10 @@ func (cam *camera) setup(c *gortsplib.Client, u *base.URL) error {
 		case err != nil:
 			return err
 		case track == nil:
-			c.OnPacketRTP(m, f, cam.transportStream())
+			c.OnPacketRTP(m, f, cam.counting(cam.transportStream()))
 		default:
 			cam.tracks = append(cam.tracks, cameraTrack{track, extras[i]})
-			c.OnPacketRTP(m, f, func(p *rtp.Packet) { cam.take(track, p) })
+			c.OnPacketRTP(m, f, cam.counting(func(p *rtp.Packet) { cam.take(track, p) }))
 			c.OnPacketRTCP(m, func(p rtcp.Packet) { cam.report(track, p) })
 		}
 	}
@@ -152,6 +154,17 @@ func (cam *camera) setup(c *gortsplib.Client, u *base.URL) error {
 		return cmp.Or(refused, errNoTracks)
 	}
 	return nil
+}
+
+// counting tells the link of a track's packets before take gets them. Nothing repairs a loss.
+func (cam *camera) counting(take func(*rtp.Packet)) func(*rtp.Packet) {
+	var numbers arrivals
+	return func(p *rtp.Packet) {
+		if now := time.Now(); numbers.count(cam.udp, now, p.SequenceNumber) > 0 {
+			cam.udp.Damage(now)
+		}
+		take(p)
+	}
 }
 
 func (cam *camera) take(t *rtpTrack, p *rtp.Packet) {
@@ -166,6 +179,7 @@ func (cam *camera) take(t *rtpTrack, p *rtp.Packet) {
 }
 
 func (cam *camera) report(t *rtpTrack, p rtcp.Packet) {
+	cam.udp.Answer()
 	cam.mu.Lock()
 	defer cam.mu.Unlock()
 	if r, ok := p.(*rtcp.SenderReport); ok {

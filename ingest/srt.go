@@ -86,10 +86,12 @@ func (s *Server) takeSRT(ctx context.Context, req srt.ConnRequest, admitted func
 		s.finish(e)
 		return nil
 	}
+	e.endedWith(err)
 	return e.why(err)
 }
 
-// receiveSRT delivers a transport stream. It returns errFinished if the sender has shut the connection down.
+// receiveSRT delivers a transport stream. It returns errFinished if the sender has shut the connection down, and nil
+// if that has timed out.
 func receiveSRT(ctx context.Context, conn srt.Conn, to media.Sink) error {
 	var watching sync.WaitGroup
 	defer watching.Wait()
@@ -99,6 +101,8 @@ func receiveSRT(ctx context.Context, conn srt.Conn, to media.Sink) error {
 	watching.Go(func() { cancel(watchSRT(ctx, conn, leaseOf(to))) })
 	in := &srtReader{conn: conn, to: to, last: time.Now(), idle: time.AfterFunc(idleTimeout, func() { cancel(errIdle) })}
 	defer in.idle.Stop()
+	in.link = &srtLink{conn: conn}
+	arrivesOver(to, in.link)
 	var stats srt.Statistics
 	conn.Stats(&stats)
 	in.latency = time.Duration(stats.Instantaneous.MsRecvTsbPdDelay) * time.Millisecond
@@ -164,6 +168,7 @@ func watchSRT(ctx context.Context, conn srt.Conn, l *lease) error {
 type srtReader struct {
 	conn srt.Conn
 	to   media.Sink // is told of losses
+	link *srtLink
 	last time.Time
 	idle *time.Timer
 
@@ -193,9 +198,12 @@ func (r *srtReader) Read(p []byte) (int, error) {
 		}
 		// The library's statistics do not tell a loss that was repaired from one that was not.
 		number := packet.Header().PacketSequenceNumber
+		var missing uint64
 		if r.begun && number.Gt(r.number) {
-			lose(r.to, uint64(number.Distance(r.number)-1))
+			missing = uint64(number.Distance(r.number) - 1)
 		}
+		lose(r.to, missing)
+		r.link.deliver(time.Now(), packet.Header().Timestamp, missing > 0)
 		r.begun, r.number = true, number
 		r.rest.Write(packet.Data())
 		leaseOf(r.to).received(r.rest.Len())

@@ -63,6 +63,7 @@ func (d *clockDrift) add(now time.Time, stamp uint32) (behind time.Duration) {
 
 // ackack takes the library's description of an ACKACK packet, and warns once in each window in which the drift does harm.
 func (r *srtReader) ackack(now time.Time, dump string) {
+	r.link.answer()
 	var stamp uint32
 	if _, err := fmt.Sscanf(dump, "timestamp=%v", &stamp); err != nil || stamp == 0 { // 0: the sender does not stamp them
 		return

@@ -14,23 +14,25 @@ import (
 
 	"github.com/prometheus/client_golang/prometheus"
 
+	"github.com/moqmesh/moqmesh/internal/evidence"
 	"github.com/moqmesh/moqmesh/internal/service/httpserve"
 )
 
 // encoderStatus is an entry of /encoders.
 type encoderStatus struct {
-	Broadcast   string          `json:"broadcast"`
-	Root        string          `json:"root"` // path at the relay where the name begins
-	Cost        uint64          `json:"cost"`
-	Kind        string          `json:"kind"`
-	Peer        string          `json:"peer"`
-	Since       time.Time       `json:"since"`
-	Relays      int             `json:"relays"`
-	Bytes       uint64          `json:"bytes"`
-	Bitrate     uint64          `json:"bitrate"`
-	KeyInterval float64         `json:"key_interval_seconds"`
-	Lost        uint64          `json:"lost_packets"`
-	Warnings    []warningStatus `json:"warnings"`
+	Broadcast   string                  `json:"broadcast"`
+	Root        string                  `json:"root"` // path at the relay where the name begins
+	Cost        uint64                  `json:"cost"`
+	Kind        string                  `json:"kind"`
+	Peer        string                  `json:"peer"`
+	Since       time.Time               `json:"since"`
+	Relays      int                     `json:"relays"`
+	Bytes       uint64                  `json:"bytes"`
+	Bitrate     uint64                  `json:"bitrate"`
+	KeyInterval float64                 `json:"key_interval_seconds"`
+	Lost        uint64                  `json:"lost_packets"`
+	Tracks      []evidence.EncoderTrack `json:"tracks"`
+	Warnings    []warningStatus         `json:"warnings"`
 }
 
 type warningStatus struct {
@@ -76,7 +78,7 @@ func (b *broadcast) status(now time.Time) (encoderStatus, bool) {
 	status := encoderStatus{
 		Broadcast: b.name, Root: b.root, Cost: b.cost, Kind: e.kind, Peer: e.peer, Since: e.since.UTC(), Relays: b.up.sessions(),
 		Bytes: e.meter.bytes, Bitrate: e.meter.bitrate(now), KeyInterval: e.meter.keyInterval().Seconds(), Lost: e.lost.Load(),
-		Warnings: []warningStatus{},
+		Tracks: e.meter.formats(), Warnings: []warningStatus{},
 	}
 	for _, w := range e.warnings.List() {
 		status.Warnings = append(status.Warnings, warningStatus{w.Kind, w.Reason, w.Advice, w.Count})

@@ -23,6 +23,7 @@ import (
 	"github.com/pion/sdp/v3"
 	"github.com/pion/webrtc/v4"
 
+	"github.com/moqmesh/moqmesh/ingest/internal/gauge"
 	"github.com/moqmesh/moqmesh/media"
 )
 
@@ -89,6 +90,7 @@ type call struct {
 	disconnect context.CancelCauseFunc
 	began      time.Time
 	to         media.Sink
+	link       gauge.Datagrams
 
 	mu     sync.Mutex // guards what follows
 	over   bool
@@ -330,6 +332,7 @@ func (c *call) run(ctx context.Context, to media.Sink, sent func()) error {
 			c.disconnect(io.EOF)
 		}
 	})
+	arrivesOver(to, &c.link)
 	sent()
 	<-ctx.Done()
 	return context.Cause(ctx)
@@ -353,19 +356,25 @@ func (c *call) read(t *webrtc.TrackRemote, track *rtpTrack) error {
 	take := func(p *rtp.Packet, lost bool) error {
 		c.mu.Lock()
 		defer c.mu.Unlock()
+		if lost && track.video {
+			c.link.Damage(time.Now())
+		}
 		err := track.take(time.Since(c.began), p, lost)
 		if wait := time.Since(c.asked); err == nil && track.video && (wait >= keyInterval || track.out.NeedsKey() && wait >= keyRetry) {
 			err = c.requestKeyFramesLocked()
 		}
 		return err
 	}
+	var numbers arrivals
 	for {
 		p, _, err := t.ReadRTP()
 		if err != nil {
 			return err
 		}
 		leaseOf(c.to).received(len(p.Payload))
-		if err := q.put(time.Now(), p, take); err != nil {
+		now := time.Now()
+		numbers.count(&c.link, now, p.SequenceNumber)
+		if err := q.put(now, p, take); err != nil {
 			return err
 		}
 	}
@@ -407,6 +416,7 @@ func (c *call) reports(t *webrtc.TrackRemote, r *webrtc.RTPReceiver, track *rtpT
 		if err != nil {
 			return
 		}
+		c.link.Answer()
 		for _, p := range all {
 			if s, ok := p.(*rtcp.SenderReport); ok && s.SSRC == uint32(t.SSRC()) { // a compound packet has those of other tracks too
 				c.mu.Lock()

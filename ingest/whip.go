@@ -235,6 +235,7 @@ func (h *whip) take(ctx context.Context, offer, name, token string, cost uint64,
 		h.s.finish(e)
 		return nil
 	}
+	e.endedWith(err)
 	h.s.leave(e)
 	if h.ctx.Err() != nil {
 		return nil

@@ -90,6 +90,9 @@ func (l *Limiter) Read(p []byte) (n int, err error) {
 	return l.chunk.Read(p)
 }
 
+// Between reports whether all that has been read makes up whole messages. The reader below may call it.
+func (l *Limiter) Between() bool { return l.incomplete == 0 && l.chunk.Len() == 0 }
+
 // fill adds n bytes to the chunk as they arrive, and returns them.
 func (l *Limiter) fill(n int) ([]byte, error) {
 	if l.total += int64(n); !l.Publishing && l.total > MaxPrelude {
