@@ -14,7 +14,7 @@ import (
 	"github.com/moqmesh/moqmesh/internal/fleet"
 )
 
-var operatorPage = newPage("operator", "bill.css")
+var operatorPage = newPage("relays", "bill.css")
 
 // maxForm bounds the body of an action, in bytes.
 const maxForm = 4 << 10
