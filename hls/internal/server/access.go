@@ -89,6 +89,11 @@ func (s *Service) authorizeViewer(r *http.Request, q *message.Request) (grant au
 	default:
 		grant, err = s.authorizeLive(r.Context(), q)
 	}
+	if err != nil && q.Kind == message.ThumbnailFile {
+		if only, ok := s.gate.ThumbnailOnly(r.Context(), q.Token, q.Broadcast); ok {
+			grant, err = only, nil
+		}
+	}
 	if err != nil && q.NamesRecording() {
 		// A playlist cannot be held to a range. What the URL names is checked against the timeline once it is open.
 		if t, refusal := s.gate.Timeline(r.Context(), q.Token, q.Broadcast); t.Whole() {

@@ -10,6 +10,7 @@ import (
 	"time"
 
 	"github.com/moqmesh/moqmesh/internal/controlapi/apitypes"
+	"github.com/moqmesh/moqmesh/internal/controlapi/tokenid"
 	"github.com/moqmesh/moqmesh/internal/media/catalog"
 	"github.com/moqmesh/moqmesh/internal/thumbnail"
 	"github.com/moqmesh/moqmesh/moq"
@@ -47,6 +48,11 @@ func TestThumbnailsHaveTheAccessOfHLS(t *testing.T) {
 			claims := token.Claims{Scope: token.Scope{Subscribe: must(token.ParsePatterns([]string{pattern}))}, Expires: time.Now().Add(time.Minute)}
 			return "/t/" + must(key.Sign(claims)) + private
 		}
+		only := func(id, name string) string {
+			claims := token.Claims{ID: id, Scope: token.Scope{Subscribe: must(token.ParsePatterns([]string{thumbnail.Path(name)}))}, Expires: time.Now().Add(time.Minute)}
+			return "/t/" + must(key.Sign(claims))
+		}
+		clip := tokenid.ForClip("x")
 		for _, c := range []struct {
 			name, url     string
 			header        []string
@@ -57,6 +63,10 @@ func TestThumbnailsHaveTheAccessOfHLS(t *testing.T) {
 			{"a token", with("cam"), nil, 200, "private, max-age=2", "JPEG of cam"},
 			{"no token, while it is cached", private, nil, 401, "no-store", ""},
 			{"a token for another name", with("door"), nil, 401, "no-store", ""},
+			{"a token for the thumbnail alone", only(clip, "cam") + private, nil, 200, "private, max-age=2", "JPEG of cam"},
+			{"the playlist with that token", only(clip, "cam") + "/cam/index.m3u8", nil, 403, "no-store", ""},
+			{"a token for the thumbnail of a name below", only(clip, "cam/door") + private, nil, 403, "no-store", ""},
+			{"another token that names the thumbnail", only("x", "cam") + private, nil, 403, "no-store", ""},
 			{"a CDN", private, []string{secretHeader, secret}, 200, "public, max-age=2", "JPEG of cam"},
 			{"verifying", verifyPath, []string{originalHeader, with("cam")}, 204, "no-store", ""},
 			{"verifying without a token", verifyPath, []string{originalHeader, private}, 401, "no-store", ""},
