@@ -11,23 +11,20 @@ import (
 	"github.com/moqmesh/moqmesh/control/internal/store"
 )
 
-// How much the pages of accounts and streams read and show.
+// How much the pages of accounts read and show.
 const (
 	shownDays      = 31
 	maxPageRows    = 100_000 // sums of usage
 	maxPageStreams = 10_000  // of one account, among which the busiest are found
 )
 
-// accountPages has the data of the pages of accounts and streams.
+// accountPages has the data of the pages of accounts.
 type accountPages struct {
 	store    *store.Store
 	accounts accountAPI
-	copies   *copyCounter
 
-	list     pageCache[*accountuse.List]
-	details  pageCache[*accountuse.Detail]
-	onAir    pageCache[*accountuse.OnAir]
-	audience pageCache[*accountuse.Audience]
+	list    pageCache[*accountuse.List]
+	details pageCache[*accountuse.Detail]
 }
 
 // AccountList returns all accounts with what they use.
@@ -106,48 +103,6 @@ func statusOf(s store.Stream, saved map[string]onair.Status) onair.Status {
 	v := saved[s.ID]
 	v.Stream, v.Scope, v.Namespace = s.ID, s.Scope, s.Namespace
 	return v
-}
-
-// OnAir returns the streams that are live or watched.
-func (d *accountPages) OnAir(ctx context.Context) (*accountuse.OnAir, error) {
-	return d.onAir.get(ctx, "", func(ctx context.Context, at time.Time) (*accountuse.OnAir, error) {
-		copies, err := d.copies.all(ctx)
-		if err != nil {
-			return nil, err
-		}
-		active, err := d.store.OnAir().Active(ctx)
-		var all []accountuse.Stream
-		for _, s := range active {
-			if s.Live || s.Viewers > 0 {
-				all = append(all, accountuse.Stream{Status: s, Copies: copiesOf(copies.Streams, s.Stream).Copies})
-			}
-		}
-		return &accountuse.OnAir{At: at, Count: len(all), Copies: copies.Copies, Fewest: copies.Fewest, Busiest: accountuse.Busiest(all, maxShownStreams)}, err
-	})
-}
-
-// Audience returns a stream with its history; nil = there is no such stream.
-func (d *accountPages) Audience(ctx context.Context, id string) (*accountuse.Audience, error) {
-	return d.audience.get(ctx, id, func(ctx context.Context, at time.Time) (*accountuse.Audience, error) {
-		s, err := d.store.Stream(ctx, id)
-		if err != nil {
-			return nil, unlessMissing(err)
-		}
-		saved, err := d.store.OnAir().Statuses(ctx, id)
-		if err != nil {
-			return nil, err
-		}
-		copies, err := d.copies.all(ctx)
-		if err != nil {
-			return nil, err
-		}
-		v := &accountuse.Audience{Status: statusOf(s, saved), At: at, Relays: copiesOf(copies.Streams, id).Viewers}
-		if v.Minutes, err = d.store.OnAir().History(ctx, at, id, onair.Minutes); err != nil {
-			return nil, err
-		}
-		v.Hours, err = d.store.OnAir().History(ctx, at, id, onair.Hours)
-		return v, err
-	})
 }
 
 func unlessMissing(err error) error {

@@ -83,7 +83,7 @@ func TestPagesOfStreams(t *testing.T) {
 		cam := i.stream(key, `{"namespace":"cam"}`)
 		of := `{"stream":"` + cam + `"}`
 		encoder, ann, bob := i.tokenID("publisher", key, `{"stream":"`+cam+`","encoder":"van"}`), i.tokenID("viewer", key, of), i.tokenID("viewer", key, of)
-		i.open(testOperator, "/streams?id="+cam).reads("never live", "Viewers: none in this time")
+		i.open(testOperator, "/streams?id="+cam).reads("never live", "Viewers Nothing measured in this time")
 		i.pass(50*time.Second, map[string][]string{"origin": {encoder, ann, bob}})
 		i.pass(70*time.Second, map[string][]string{"origin": {encoder, ann}})
 		i.upload("/v1/usage/running", "origin", sessionlog.Record{
@@ -91,15 +91,15 @@ func TestPagesOfStreams(t *testing.T) {
 		})
 		i.pass(watchPeriod, map[string][]string{"origin": {encoder, ann}})
 
-		i.open(testOperator, "/streams?id=st_gone").reads("There is no stream st_gone", "cam "+cam+" live since 1 Jan 00:00", "1 2 2.0 Mbit/s – "+scope)
+		i.open(testOperator, "/streams?id=st_gone").reads("There is no stream st_gone", "cam "+cam+" live since 1 Jan 00:00", "1 2.0 Mbit/s – "+scope)
 		page := i.open(testOperator, "/streams?id="+cam)
-		page.reads("live since 1 Jan 00:00", "Viewers now 1", "Peak since it went live 2", "2.0 Mbit/s encoder van", "Viewers at most 2, around 1 Jan 00:00:00",
-			"00:02:00 UTC 1 2.0 Mbit/s", "00:01:00 UTC 1 –", "00:00:00 UTC 2 –")
-		if line := "117,100.0 117,0.0 118,0.0 118,50.0 119,50.0 119,50.0 120,50.0 120,100"; !strings.Contains(page.body, line) {
-			t.Errorf("the chart does not end with %s", line)
+		page.reads("live since 1 Jan 00:00", "Viewers now 1 peak 2", "2.0 Mbit/s encoder van",
+			"Viewers peak 2 2 1 0", "00:00:00 UTC 2 1 Jan 00:01:00 UTC 1 1 Jan 00:02:00 UTC 1", "Bitrate mean 2.0 Mbit/s", "00:02:00 UTC 2.0 Mbit/s")
+		if line := `d="M57 0.0h1V50.0h1V50.0h1"`; !strings.Contains(page.body, line) {
+			t.Errorf("the chart has no line %s", line)
 		}
-		for _, last := range []string{"24h", "31d"} {
-			i.open(testOperator, "/streams?id="+cam+"&last="+last).reads("Highest bitrate 1 Jan 00:00:00 UTC 2 2.0 Mbit/s")
+		for _, last := range []string{"24h", "7d", "31d"} {
+			i.open(testOperator, "/streams?id="+cam+"&last="+last).reads("Viewers peak 2", "1 Jan 00:00:00 UTC 2", "Bitrate", "1 Jan 00:00:00 UTC 2.0 Mbit/s")
 		}
 	})
 }
@@ -111,7 +111,7 @@ func TestPageOfAReader(t *testing.T) {
 	cfg.OperatorKeyFile = write(t, "operators", testOperator+"\n"+reader+" ann read\n")
 	i := start(t, cfg)
 	for key, want := range map[string]bool{testOperator: true, reader: false} {
-		if got := strings.Contains(i.open(key, "").want(200).body, `method="post"`); got != want {
+		if got := strings.Contains(i.open(key, "/relays").want(200).body, `method="post"`); got != want {
 			t.Errorf("actions for %s: %v", key, got)
 		}
 	}

@@ -66,13 +66,13 @@ func TestProtectedStream(t *testing.T) {
 		return w
 	}
 	expect()
-	if got := page("GET", "/operator?of="+id, "").Body.String(); !strings.Contains(got, ">Protect</button>") {
+	if got := page("GET", "/operator/relays?of="+id, "").Body.String(); !strings.Contains(got, ">Protect</button>") {
 		t.Errorf("no switch for the stream that was searched for: %s", got)
 	}
 	i.call("PATCH", "/v1/streams/"+id, key, `{"protected":true}`).want(200)
 	i.call("PATCH", "/v1/streams/"+id, key, `{"seats":3}`).want(200)
 	expect(scope + "/demo/cam")
-	if got := page("GET", "/operator", "").Body.String(); !strings.Contains(got, ">Stop protecting</button>") {
+	if got := page("GET", "/operator/relays", "").Body.String(); !strings.Contains(got, ">Stop protecting</button>") {
 		t.Errorf("no switch for a protected stream: %s", got)
 	}
 	if w := page("POST", "/operator/protect", "on=false&stream="+id); w.Code != http.StatusSeeOther {

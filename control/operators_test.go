@@ -230,7 +230,7 @@ func TestRolesAndTrailOnThePage(t *testing.T) {
 	}
 	made := read[struct{ Key string }](i.call("POST", "/v1/accounts", carlsKey, `{"name":"<i>TV"}`).want(201))
 	i.stream(made.Key, `{"namespace":"demo/cam"}`)
-	if a := page("POST", "/operator/cordon", bertsKey, "node=east-edge1&on=true").want(200); !strings.Contains(a.body, `href="operator/audit"`) {
+	if a := page("POST", "/operator/cordon", bertsKey, "node=east-edge1&on=true").want(200); !strings.Contains(a.body, `href="audit"`) {
 		t.Error("the page does not link to the audit trail")
 	}
 	page("GET", "/operator/audit", made.Key, "").want(401)

@@ -4,6 +4,7 @@ import (
 	"context"
 	"errors"
 	"fmt"
+	"maps"
 	"net/http"
 	"strings"
 	"time"
@@ -13,6 +14,7 @@ import (
 	"github.com/moqmesh/moqmesh/control/internal/tracker"
 	"github.com/moqmesh/moqmesh/control/web"
 	"github.com/moqmesh/moqmesh/internal/fleet"
+	"github.com/moqmesh/moqmesh/internal/service/httpserve"
 )
 
 // pages registers the HTML pages.
@@ -27,11 +29,15 @@ func (s *Server) pages(mux *http.ServeMux) {
 		w.Header().Set("Location", "status") // relative, because a proxy may serve this below another path
 		w.WriteHeader(http.StatusFound)
 	})
-	web.HandleWatch(mux, s.cfg.StatusName)
-	desk := &streamDesk{desk: s.desk, viewers: s.viewers, recordings: s.recordings}
-	operator := g.limited(g.signedIn(web.Operator(s.cfg.StatusName, desk)))
-	mux.Handle("/operator", operator)
-	mux.Handle("/operator/", operator)
+	live := &livePages{store: s.store, docs: s.docs, addresses: s.streams.addresses, copies: s.relays.copies, answers: s.answers}
+	pages := web.Operator(s.cfg.StatusName, &streamDesk{desk: s.desk, livePages: live, gate: g, viewers: s.viewers, recordings: s.recordings})
+	mux.Handle("GET /watch/{id}", pages)
+	mux.Handle("GET /watch/{id}/title", g.limited(pages))
+	mux.Handle("GET /play/bundle/{file}", pages)
+	for root, handler := range map[string]http.Handler{"/operator": g.signedIn(pages), "/account": g.accountSignedIn(pages)} {
+		mux.Handle(root, g.limited(handler))
+		mux.Handle(root+"/", g.limited(handler))
+	}
 }
 
 // limited applies the rate limit of calls without a key.
@@ -56,6 +62,34 @@ func (s gate) signedIn(next http.Handler) http.Handler {
 			r = r.WithContext(context.WithValue(r.Context(), callerKey{}, c))
 		}
 		next.ServeHTTP(w, r)
+	})
+}
+
+// accountSignedIn lets the pages of accounts know whose key came with a request. A page counts as a call of that account.
+func (s gate) accountSignedIn(next http.Handler) http.Handler {
+	return http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
+		_, key, _ := r.BasicAuth()
+		c, err := s.account(r.Context(), key)
+		if errors.Is(err, access.ErrDenied) {
+			next.ServeHTTP(w, r) // which asks for the key
+			return
+		}
+		var leave func()
+		if err == nil {
+			httpserve.Claim(r, c.scope)
+			err = s.limits.AllowCall(c.scope, false)
+		}
+		if err == nil {
+			leave, err = s.limits.Enter(r.Context(), c.scope)
+		}
+		if err != nil {
+			p := s.explain(err)
+			maps.Copy(w.Header(), p.GetHeaders())
+			http.Error(w, p.Error(), p.Status)
+			return
+		}
+		defer leave()
+		next.ServeHTTP(w, r.WithContext(context.WithValue(r.Context(), callerKey{}, c)))
 	})
 }
 

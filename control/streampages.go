@@ -1,14 +1,19 @@
 package control
 
 import (
+	"cmp"
 	"context"
 	"encoding/json"
 	"net/http"
+	"reflect"
+	"strings"
 	"time"
 	"unicode/utf8"
 
+	"github.com/danielgtaylor/huma/v2"
+
+	"github.com/moqmesh/moqmesh/control/internal/access"
 	"github.com/moqmesh/moqmesh/control/internal/accountuse"
-	"github.com/moqmesh/moqmesh/control/web"
 	"github.com/moqmesh/moqmesh/internal/controlapi/apitypes"
 )
 
@@ -20,24 +25,14 @@ const (
 // operatorViewing is how long the button on a stream's page lets an operator watch. The audit trail has no entries for renewals.
 const operatorViewing = 12 * time.Hour
 
-// streamDesk adds the setup of streams to the operator's pages.
+// streamDesk adds streams and their setup to the pages.
 type streamDesk struct {
 	desk
+	*livePages
+	gate       gate
 	viewers    viewerAPI
 	recordings recordingAPI
 	setups     pageCache[*accountuse.Setup]
-}
-
-// SomeStreams returns the first streams, live or not, and the number of all.
-func (d *streamDesk) SomeStreams() (some []web.Stream, count int) {
-	known := d.docs.Snapshot()
-	if known == nil {
-		return nil, 0
-	}
-	for _, r := range known.Routes()[:min(len(known.Routes()), maxShownStreams)] {
-		some = append(some, web.Stream{ID: r.Stream, Scope: r.Scope, Namespace: r.Namespace})
-	}
-	return some, len(known.Routes())
 }
 
 // OriginRegions returns the regions to choose from for a new stream; none unless the choice has an effect.
@@ -83,6 +78,64 @@ func (d *streamDesk) AddStream(ctx context.Context, v accountuse.NewStream) (mad
 		if err == nil {
 			made = out.Body
 		}
+		return err
+	})
+	return made, err
+}
+
+// submitted makes the fields of a form the body of a call: it checks them as the API would, and keeps them for the audit trail.
+func submitted(ctx context.Context, fields map[string]any, body any) error {
+	document, err := json.Marshal(fields)
+	if err != nil {
+		return err
+	}
+	if faults := huma.NewModelValidator().Validate(reflect.TypeOf(body).Elem(), fields); len(faults) > 0 {
+		return problem(http.StatusBadRequest, faults[0].Error())
+	}
+	if _, err := callerOf(ctx).request.Write(document); err != nil {
+		return err
+	}
+	return json.Unmarshal(document, body)
+}
+
+// ChangeStream sets the fields of a stream that PATCH takes.
+func (d *streamDesk) ChangeStream(ctx context.Context, stream string, fields map[string]any) error {
+	defer d.setups.forget(stream)
+	return d.does(ctx, "change-stream", "streams/"+stream, func(ctx context.Context) error {
+		in := &streamChange{ID: stream}
+		if err := submitted(ctx, fields, &in.Body); err != nil {
+			return err
+		}
+		_, err := d.streams.changeStream(ctx, in)
+		return err
+	})
+}
+
+func (d *streamDesk) RemoveStream(ctx context.Context, stream string) error {
+	if r, ok := d.routeOf(ctx, stream); ok {
+		defer d.details.forget(r.Scope)
+	}
+	return d.does(ctx, "remove-stream", "streams/"+stream, func(ctx context.Context) (err error) {
+		_, err = d.streams.removeStream(ctx, &streamPath{stream})
+		return err
+	})
+}
+
+// Link seats a viewer, whose subject is random if it is "".
+func (d *streamDesk) Link(ctx context.Context, stream, subject string, life time.Duration) (made accountuse.Link, err error) {
+	made.Subject = cmp.Or(subject, access.NewID("vw_"))
+	err = d.does(ctx, "viewer-token", "streams/"+stream, func(ctx context.Context) error {
+		fields := map[string]any{"stream": stream, "subject": made.Subject, "ends_at": now().Add(life).Unix()}
+		if err := submitted(ctx, fields, &new(viewerRequest).Body); err != nil {
+			return err
+		}
+		v, err := d.streams.oneStream(ctx, &streamPath{stream})
+		if err != nil {
+			return err
+		}
+		link, ends, err := d.viewers.watchLink(ctx, stream, made.Subject, life)
+		_, made.Token, _ = strings.Cut(link, "#token=")
+		made.Stream, made.Ends = v.Body, ends
 		return err
 	})
 	return made, err

@@ -25,7 +25,7 @@ func TestStreamForms(t *testing.T) {
 	find := func(prefix, text string) string { return regexp.MustCompile(`\b` + prefix + `\w+`).FindString(text) }
 
 	made := i.submit(testOperator, own, "add-stream", "record=on&namespace=%3Cb%3Ecam&scope="+scope).
-		reads("&lt;b&gt;cam", "No ingest has reported", "private", "https://live.example/api/watch/st_", "https://live.example/api/play/bundle/moq-player.js")
+		reads("&lt;b&gt;cam", "No ingest has reported", "private")
 	stream, key := find("st_", made), find("sk_", made)
 	i.call("POST", "/v1/tokens/ingest", key, "{}").want(200)
 	i.reportRun(scope + "/<b>cam")
@@ -34,6 +34,7 @@ func TestStreamForms(t *testing.T) {
 	forms := map[string]string{
 		"add-stream": "namespace=other&scope=" + scope, "add-key": of, "watch": of, "remove-key": of + "&item=" + find("key_", page),
 		"recording": of + "&item=" + find("tl_", page), "remove-recording": of + "&item=" + find("tl_", page),
+		"link": of + "&valid=1h", "change-stream": of + "&public=on", "remove-stream": of + "&confirm=on",
 	}
 	for action, form := range forms {
 		i.submit(account, own, action, form).want(401)
@@ -42,7 +43,7 @@ func TestStreamForms(t *testing.T) {
 		i.submit(testOperator, own, action, "").want(409)
 		i.submit(testOperator, own, action, "stream=%ff").want(400)
 	}
-	for _, path := range []string{"/streams", "/streams?id=" + stream} {
+	for _, path := range []string{"", "/streams", "/streams?id=" + stream} {
 		if body := i.open(reader, path).want(200).body; strings.Contains(body, `method="post"`) || strings.Contains(body, key) {
 			t.Errorf("%s shows a reader an action or the key", path)
 		}

@@ -54,9 +54,9 @@ func TestNoWebhook(t *testing.T) {
 	}
 }
 
-// operatorPage returns the operators' page.
+// operatorPage returns the operators' page of relays.
 func (i *instance) operatorPage() string {
-	r := httptest.NewRequest("GET", "/operator", nil)
+	r := httptest.NewRequest("GET", "/operator/relays", nil)
 	r.SetBasicAuth("", testOperator)
 	w := httptest.NewRecorder()
 	i.s.api.ServeHTTP(w, r)

@@ -4,7 +4,6 @@ import (
 	"context"
 	"net/http"
 	"net/url"
-	"strconv"
 	"strings"
 	"time"
 
@@ -17,12 +16,10 @@ var accountsPage, accountPage = newPage("accounts", "usage.css"), newPage("accou
 // shownAccounts is how many accounts a page lists.
 const shownAccounts = 100
 
-// usageDesk is implemented by a [Desk] that knows accounts and streams. What does not exist is nil.
+// usageDesk is implemented by a [Desk] that knows what accounts use. What does not exist is nil.
 type usageDesk interface {
 	AccountList(ctx context.Context) (*accountuse.List, error)
 	AccountDetail(ctx context.Context, scope string) (*accountuse.Detail, error)
-	OnAir(ctx context.Context) (*accountuse.OnAir, error)
-	Audience(ctx context.Context, stream string) (*accountuse.Audience, error)
 }
 
 // heading is the data of the header of a page that needs no fleet.
@@ -34,7 +31,7 @@ type heading struct {
 }
 
 func (o *operator) heading(p *page, path string, err error) heading {
-	return heading{frame: p.frameWith(o.nav(path)), Name: o.name, At: time.Now(), Failed: err != nil}
+	return heading{frame: o.frame(p, path), Name: o.name, At: time.Now(), Failed: err != nil}
 }
 
 // accountsView is the data of the list of accounts.
@@ -46,31 +43,12 @@ type accountsView struct {
 	Found  int
 }
 
-// Previous and Next are the addresses of other pages of the list; "" = none.
-func (v accountsView) Previous() string {
-	if v.Search.Skip == 0 {
-		return ""
-	}
-	return v.from(max(min(v.Search.Skip, v.Found)-shownAccounts, 0))
-}
-
-func (v accountsView) Next() string {
-	if v.Last() >= v.Found {
-		return ""
-	}
-	return v.from(v.Last())
-}
-
-// First and Last are the positions of the rows among all that were found, from 1.
-func (v accountsView) First() int { return v.Search.Skip + 1 }
-func (v accountsView) Last() int  { return v.Search.Skip + len(v.Rows) }
-
-func (v accountsView) from(skip int) string {
-	q := url.Values{"q": {v.Search.Text}, "skip": {strconv.Itoa(skip)}}
+func (v accountsView) Pager() pager {
+	q := url.Values{"q": {v.Search.Text}}
 	if v.Search.Tight {
 		q.Set("near", "on")
 	}
-	return "accounts?" + q.Encode()
+	return pager{path: "accounts", query: q, skip: v.Search.Skip, size: shownAccounts, Shown: len(v.Rows), Found: v.Found}
 }
 
 // showAccounts serves the list of accounts, or one of them.
@@ -80,9 +58,8 @@ func (o *operator) showAccounts(w http.ResponseWriter, r *http.Request) {
 		return
 	}
 	list, err := o.usage.AccountList(r.Context())
-	skip, _ := strconv.Atoi(r.FormValue("skip")) // anything else is the first page
 	v := accountsView{heading: o.heading(accountsPage, "accounts", err), List: list}
-	v.Search = accountuse.Search{Text: strings.TrimSpace(r.FormValue("q")), Tight: r.FormValue("near") != "", Skip: max(skip, 0), Limit: shownAccounts}
+	v.Search = accountuse.Search{Text: strings.TrimSpace(r.FormValue("q")), Tight: r.FormValue("near") != "", Skip: skipOf(r), Limit: shownAccounts}
 	if err == nil {
 		v.At = list.At
 		v.Rows, v.Found = list.Find(v.Search)

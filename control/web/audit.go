@@ -51,7 +51,7 @@ func (v auditView) Changed(c Change) string {
 // showAudit serves the audit trail. Unlike the other pages it needs no fleet.
 func (o *operator) showAudit(w http.ResponseWriter, r *http.Request) {
 	changes, err := o.audit.Changes(r.Context(), shownChanges)
-	v := auditView{frame: auditPage.frameWith(o.nav("audit")), Name: o.name, At: time.Now(), Changes: changes, Failed: err != nil}
+	v := auditView{frame: o.frame(auditPage, "audit"), Name: o.name, At: time.Now(), Changes: changes, Failed: err != nil}
 	if o.maps != nil {
 		v.accounts = o.maps.Accounts(r.Context())
 	}

@@ -4,6 +4,7 @@ import (
 	"fmt"
 	"html/template"
 	"strconv"
+	"strings"
 	"time"
 
 	"github.com/moqmesh/moqmesh/control/heartbeat"
@@ -17,6 +18,7 @@ var functions = template.FuncMap{
 	"span": span, "clock": clock, "stamp": stamp, "busy": busy, "ago": ago,
 	"state": state, "condition": condition, "briefNotices": briefNotices, "fullNotices": fullNotices, "happened": happened, "report": report, "host": host, "action": action, "sentence": sentence,
 	"name": words.Printable, "number": number, "count": func(n int) string { return number(int64(n)) }, "size": size, "bitrate": bitrate, "hours": hours, "gauges": gauges,
+	"seconds": seconds, "share": share, "placeName": placeName, "health": healthOf, "trackFormat": trackFormat, "upper": strings.ToUpper,
 }
 
 func percent(share *float64) string {
@@ -103,3 +105,14 @@ func hours(ms int64) string {
 	}
 	return number((ms+1_800_000)/3_600_000) + " h"
 }
+
+// seconds formats a measured duration, with a decimal if it is short.
+func seconds(s float64) string {
+	if s < 9.95 {
+		return short(s) + " s"
+	}
+	return span(int(s + 0.5))
+}
+
+// share formats a part of 1 in percent.
+func share(part float64) string { return short(100*part) + " %" }

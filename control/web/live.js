@@ -1,10 +1,18 @@
 "use strict";
 
+const DAY = { day: "numeric", month: "short" }, MINUTE = { hour: "2-digit", minute: "2-digit" };
+
+// The formats of times, by their attribute data-format.
+const FORMATS = {
+  full: new Intl.DateTimeFormat(undefined, { ...DAY, ...MINUTE, second: "2-digit" }),
+  day: new Intl.DateTimeFormat(undefined, DAY),
+  minute: new Intl.DateTimeFormat(undefined, { ...MINUTE, hourCycle: "h23" }),
+  second: new Intl.DateTimeFormat(undefined, { ...MINUTE, second: "2-digit", hourCycle: "h23" }),
+};
+
 // Times are written in UTC for those without JavaScript.
 function localise(root) {
-  for (const time of root.querySelectorAll("time")) {
-    time.textContent = new Date(time.dateTime).toLocaleString(undefined, { day: "numeric", month: "short", hour: "2-digit", minute: "2-digit", second: "2-digit" });
-  }
+  for (const time of root.querySelectorAll("time")) time.textContent = FORMATS[time.dataset.format ?? "full"].format(new Date(time.dateTime));
 }
 
 // turn makes a node like a fresh one and touches only what differs. So what is selected, opened or
@@ -19,11 +27,34 @@ function turn(old, fresh) {
     if (!fresh.hasAttribute(name) && name !== "open") old.removeAttribute(name);
   }
   for (const { name, value } of fresh.attributes) {
-    if (old.getAttribute(name) !== value) old.setAttribute(name, value);
+    if (old.getAttribute(name) !== value && name !== "open") old.setAttribute(name, value);
   }
-  const children = [...fresh.childNodes];
-  while (old.childNodes.length > children.length) old.lastChild.remove();
-  children.forEach((child, i) => (i < old.childNodes.length ? turn(old.childNodes[i], child) : old.append(child)));
+  turnChildren(old, [...fresh.childNodes]);
+}
+
+// turnChildren matches children by their ids, and those without one by their order. So an element with an id stays as it is
+// when others come and go around it.
+function turnChildren(parent, children) {
+  const wanted = new Set(children.map((child) => child.id)), kept = new Map();
+  for (const child of [...parent.children].filter((element) => element.id)) {
+    if (wanted.has(child.id)) kept.set(child.id, child);
+    else child.remove();
+  }
+  const drop = (node) => {
+    const after = node.nextSibling;
+    node.remove();
+    return after;
+  };
+  let next = parent.firstChild;
+  for (const child of children) {
+    const old = child.id ? kept.get(child.id) : next && !next.id && next;
+    kept.delete(child.id);
+    while (child.id && old && !next.id) next = drop(next);
+    if (old && old === next) next = next.nextSibling;
+    else parent.insertBefore(old || child, next);
+    if (old) turn(old, child);
+  }
+  while (next) next = drop(next);
 }
 
 // pause ends after 5 s, or when somebody looks again.
@@ -35,7 +66,7 @@ const pause = () => new Promise((resolve) => {
 });
 
 const SILENT = "does not answer";
-const LOCKED = "no longer takes the operator key that you gave";
+const LOCKED = `no longer takes the ${document.body.dataset.key ?? "operator"} key that you gave`;
 
 // The page's address without a password that may be in it: fetch refuses those.
 const here = location.origin + location.pathname + location.search;

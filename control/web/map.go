@@ -69,7 +69,7 @@ type branch struct {
 
 // showMap serves the map.
 func (o *operator) showMap(w http.ResponseWriter, r *http.Request) {
-	v := mapView{frame: mapPage.frameWith(o.nav("map")), Name: o.name, accounts: o.maps.Accounts(r.Context())}
+	v := mapView{frame: o.frame(mapPage, "map"), Name: o.name, accounts: o.maps.Accounts(r.Context())}
 	var ok bool
 	if v.Overview, _, ok = o.desk.Fleet(time.Now()); !ok {
 		http.Error(w, "There is no fleet to show: this control API has no fleet file (fleet_file).", http.StatusNotFound)

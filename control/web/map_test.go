@@ -69,12 +69,12 @@ func TestLinkFigures(t *testing.T) {
 func TestMapPage(t *testing.T) {
 	h := Operator("mesh", &fakeDesk{})
 	w := get(t, h, request("GET", "/operator/map?stream=st_a", ""))
-	holds(t, w, "<title>mesh: map", `href="../operator#relay-east-edge1"`, `<option value="st_a" selected>`, "3 of its sessions", "<li data-way>", "price 17",
+	holds(t, w, "<title>mesh: map", `href="relays#relay-east-edge1"`, `<option value="st_a" selected>`, "3 of its sessions", "<li data-way>", "price 17",
 		`href="http://10.0.0.1:4480/routes?why=tn_x%2F`, `<option value="st_b">st_b, tn_y</option>`)
 	holds(t, get(t, h, request("GET", "/operator/map?stream=st_gone", "")), "No relay has a session for st_gone now.")
 	// Everything that the page links to on itself, and on the operator's page, is there.
-	operator := get(t, h, request("GET", "/operator", "")).Body.String()
-	for _, m := range regexp.MustCompile(`href="../operator#([^"]*)"`).FindAllStringSubmatch(w.Body.String(), -1) {
+	operator := get(t, h, request("GET", "/operator/relays", "")).Body.String()
+	for _, m := range regexp.MustCompile(`href="relays#([^"]*)"`).FindAllStringSubmatch(w.Body.String(), -1) {
 		if !strings.Contains(operator, `id="`+m[1]+`"`) {
 			t.Errorf("the operators' page has no %s", m[1])
 		}

@@ -3,10 +3,8 @@ package web
 import (
 	"context"
 	"errors"
-	"html/template"
 	"net/http"
 	"net/url"
-	"slices"
 	"strings"
 	"time"
 	"unicode/utf8"
@@ -14,7 +12,7 @@ import (
 	"github.com/moqmesh/moqmesh/internal/fleet"
 )
 
-var operatorPage = newPage("relays", "bill.css")
+var failurePage = newPageWith("failure", "", "")
 
 // maxForm bounds the body of an action, in bytes.
 const maxForm = 4 << 10
@@ -83,8 +81,24 @@ type roleDesk interface {
 
 // Operator serves the operators' page and its actions at /operator and below. It expects the operator key as the
 // password of HTTP Basic authentication, with any user name, and accepts actions only from its own page.
+//
+// With the desk of the control API, it also serves the pages of accounts at /account, and those of [HandleWatch].
 func Operator(name string, d Desk) http.Handler {
-	o := &operator{name: name, desk: d}
+	mux := http.NewServeMux()
+	mux.Handle("/", operatorPages(name, d))
+	if owned, ok := d.(accountDesk); ok {
+		pages := ownerPages(name, owned)
+		mux.Handle("/account", pages)
+		mux.Handle("/account/", pages)
+	}
+	if titles, ok := d.(titleDesk); ok {
+		handleWatch(mux, name, titles)
+	}
+	return mux
+}
+
+func operatorPages(name string, d Desk) http.Handler {
+	o := &operator{name: name, root: "operator", desk: d}
 	o.alerts, _ = d.(AlertDesk)
 	o.maps, _ = d.(MapDesk)
 	o.audit, _ = d.(AuditDesk)
@@ -92,8 +106,14 @@ func Operator(name string, d Desk) http.Handler {
 	o.usage, _ = d.(usageDesk)
 	o.players, _ = d.(playerDesk)
 	o.setup, _ = d.(setupDesk)
+	o.live, _ = d.(liveDesk)
 	mux := http.NewServeMux()
-	mux.HandleFunc("GET /operator", o.show)
+	if o.live != nil {
+		o.handleStreams(mux)
+	} else {
+		mux.HandleFunc("GET /operator", o.showRelays(""))
+	}
+	mux.HandleFunc("GET /operator/relays", o.showRelays("relays"))
 	if o.maps != nil {
 		mux.HandleFunc("GET /operator/map", o.showMap)
 	}
@@ -102,7 +122,6 @@ func Operator(name string, d Desk) http.Handler {
 	}
 	if o.usage != nil {
 		mux.HandleFunc("GET /operator/accounts", o.showAccounts)
-		mux.HandleFunc("GET /operator/streams", o.showStreams)
 	}
 	if o.setup != nil {
 		o.handleSetup(mux)
@@ -127,95 +146,73 @@ func Operator(name string, d Desk) http.Handler {
 			return o.protect.Protect(ctx, f.Get("stream"), f.Get("on") == "true")
 		}))
 	}
-	return o.guard(http.NewCrossOriginProtection().Handler(mux))
+	admits := func(r *http.Request) bool {
+		_, key, _ := r.BasicAuth()
+		return d.Admits(key)
+	}
+	return guard(admits, "operator key", "This page is for operators: give the operator key (ok_…) as the password.", http.NewCrossOriginProtection().Handler(mux))
 }
 
+// ownerPages serves the pages of streams to their accounts, which can only read there.
+func ownerPages(name string, d accountDesk) http.Handler {
+	mux := http.NewServeMux()
+	(&operator{name: name, root: "account", live: d}).handleStreams(mux)
+	admits := func(r *http.Request) bool { return d.IsAccount(r.Context()) }
+	return guard(admits, "account key", "This page is for accounts: give your account key (ak_…) as the password.", mux)
+}
+
+// accountDesk is implemented by a [Desk] that can show an account its own streams.
+type accountDesk interface {
+	liveDesk
+	// IsAccount reports whether a request came with the key of an account.
+	IsAccount(ctx context.Context) bool
+}
+
+// operator serves the pages below one path.
 type operator struct {
 	name    string
-	desk    Desk
+	root    string      // that path, without slashes
+	desk    Desk        // nil = the pages are for accounts
+	live    liveDesk    // nil = there are no pages of streams
 	alerts  AlertDesk   // nil = the desk has no such actions
 	maps    MapDesk     // nil = there is no map
 	audit   AuditDesk   // nil = there is no audit trail
 	protect ProtectDesk // nil = streams have no switch
-	usage   usageDesk   // nil = there are no pages of accounts and streams
+	usage   usageDesk   // nil = there are no pages of accounts
 	players playerDesk  // nil = there is no page of players
 	setup   setupDesk   // nil = streams cannot be set up
 }
 
-func (o *operator) guard(next http.Handler) http.Handler {
+// guard asks those whom admits refuses for a kind of key.
+func guard(admits func(*http.Request) bool, key, refusal string, next http.Handler) http.Handler {
 	return http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
-		if _, key, _ := r.BasicAuth(); !o.desk.Admits(key) {
+		if !admits(r) {
 			if r.Header.Get("X-Requested-With") == "" { // for the page's script browsers would wait for a password without asking for it
-				w.Header().Set("WWW-Authenticate", `Basic realm="operator key as password", charset="UTF-8"`)
+				w.Header().Set("WWW-Authenticate", `Basic realm="`+key+` as password", charset="UTF-8"`)
 			}
-			http.Error(w, "This page is for operators: give the operator key (ok_…) as the password.", http.StatusUnauthorized)
+			http.Error(w, refusal, http.StatusUnauthorized)
 			return
 		}
 		next.ServeHTTP(w, r)
 	})
 }
 
-// operatorView is the data of the template.
-type operatorView struct {
-	frame
-	Name string
-	fleet.Overview
-	accounts
-	Mapped, Alerting bool // there is a map, and there are actions on alerts
-	Acts             bool // the operator may take actions
-	Detailed         bool // accounts and streams have pages
-	history          map[string][]fleet.Sample
-	Search           Search
-	Viewers          []Token
-	Streams          []Stream // with a switch for protection
-	ViewersFail      bool
-	Next             template.URL // URL of the next page of tokens; "" = none
-}
-
-func (v operatorView) Tone() fleet.NodeStatus            { return overviewTone(v.Overview) }
-func (v operatorView) Figures(n fleet.NodeBrief) figures { return newFigures(v.At, n, v.history[n.ID]) }
-func (v operatorView) Subject(a fleet.Alert) string      { return subject(a, v.accounts) }
-func (v operatorView) Sent() []sentAlert                 { return newSentAlerts(v.Overview) }
-func (v operatorView) Bill() *linkBill                   { return newLinkBill(v.Overview) }
-func (v operatorView) Recovered(a fleet.Alert) string    { return recovered(v.Overview, a) }
-
-func (o *operator) show(w http.ResponseWriter, r *http.Request) {
-	v := operatorView{frame: operatorPage.frameWith(o.nav("")), Name: o.name, Mapped: o.maps != nil, Detailed: o.usage != nil}
-	v.Acts = o.acts(r)
-	v.Alerting = v.Acts && o.alerts != nil
-	if o.maps != nil {
-		v.accounts = o.maps.Accounts(r.Context())
-	}
-	v.Search = Search{Of: strings.TrimSpace(r.FormValue("of")), After: r.FormValue("after")}
-	var ok bool
-	if v.Overview, v.history, ok = o.desk.Fleet(time.Now()); !ok {
-		http.Error(w, "There is no fleet to show: this control API has no fleet file (fleet_file).", http.StatusNotFound)
-		return
-	}
-	if o.protect != nil {
-		v.Streams = o.protect.Protectable(v.Search.Of)
-	}
-	tokens, more, err := o.desk.Tokens(r.Context(), v.Search)
-	v.ViewersFail = err != nil
-	if more && len(tokens) > 0 {
-		v.Next = template.URL("operator?" + url.Values{"of": {v.Search.Of}, "after": {tokens[len(tokens)-1].ID}}.Encode())
-	}
-	v.Viewers = slices.SortedStableFunc(slices.Values(tokens), connectedFirst)
-	operatorPage.serve(w, v)
-}
-
-func connectedFirst(a, b Token) int { return min(len(b.Nodes), 1) - min(len(a.Nodes), 1) }
+func (o *operator) forAccounts() bool { return o.desk == nil }
 
 // acts reports whether the operator may take actions.
 func (o *operator) acts(r *http.Request) bool {
 	roles, limited := o.desk.(roleDesk)
-	return !limited || roles.MayOperate(r.Context())
+	return !o.forAccounts() && (!limited || roles.MayOperate(r.Context()))
 }
 
-// act runs the action of a form and redirects to the page.
+// act runs the action of a form, and redirects to the page that has the form.
 func (o *operator) act(do func(context.Context, url.Values) error) http.HandlerFunc {
-	return form(func(w http.ResponseWriter, r *http.Request) error {
-		return redirect(w, "../operator", do(r.Context(), r.PostForm))
+	return o.form(func(w http.ResponseWriter, r *http.Request) error {
+		back := "relays"
+		if o.live == nil || r.PostForm.Has("home") {
+			back = "../operator"
+		}
+		return redirect(w, back, do(r.Context(), r.PostForm))
 	})
 }
 
@@ -239,7 +236,7 @@ func isText(f url.Values) bool {
 }
 
 // form reads a form for a handler, and answers for it if it fails.
-func form(handle func(http.ResponseWriter, *http.Request) error) http.HandlerFunc {
+func (o *operator) form(handle func(http.ResponseWriter, *http.Request) error) http.HandlerFunc {
 	return func(w http.ResponseWriter, r *http.Request) {
 		r.Body = http.MaxBytesReader(w, r.Body, maxForm)
 		if err := r.ParseForm(); err != nil || !isText(r.PostForm) {
@@ -252,7 +249,10 @@ func form(handle func(http.ResponseWriter, *http.Request) error) http.HandlerFun
 			if errors.As(err, &refusal) && refusal.GetStatus() == http.StatusForbidden {
 				status = http.StatusForbidden
 			}
-			http.Error(w, "That did not work: "+err.Error(), status)
+			failurePage.serveWithStatus(w, status, struct {
+				heading
+				Reason string
+			}{o.heading(failurePage, "failure", nil), err.Error()})
 		}
 	}
 }

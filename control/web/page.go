@@ -7,6 +7,8 @@ import (
 	"encoding/base64"
 	"html/template"
 	"net/http"
+	"strings"
+	"sync"
 )
 
 //go:embed *.html *.css *.js
@@ -14,7 +16,7 @@ var files embed.FS
 
 // page is a template with its style and script.
 type page struct {
-	template *template.Template
+	template func() *template.Template // parses the files when the page is first shown
 	style    string
 	script   string
 	policy   string
@@ -28,8 +30,10 @@ func newPage(name string, styles ...string) *page {
 // newPageWith is newPage with another script, and further directives for its Content Security Policy.
 func newPageWith(name, script, directives string, styles ...string) *page {
 	p := &page{
-		template: template.Must(template.New(name+".html").Funcs(functions).ParseFS(files, name+".html", "parts.html", "setup.html")),
-		style:    text("page.css"), script: script,
+		template: sync.OnceValue(func() *template.Template {
+			return template.Must(template.New(name+".html").Funcs(functions).ParseFS(files, name+".html", "parts.html", "attention.html", "health.html", "setup.html"))
+		}),
+		style: text("page.css"), script: script,
 	}
 	for _, more := range styles {
 		p.style += text(more)
@@ -60,13 +64,23 @@ func hash(text string) string {
 type frame struct {
 	Style  template.CSS
 	Script template.JS
-	Nav    []link // of the operators' pages
+	Nav    []link // of the pages that need a key
+	Root   string // relative address of the first of those pages
+	Down   string // what the relative addresses of the others begin with
 }
 
-func (p *page) frame() frame { return p.frameWith(nil) }
+func (p *page) frame() frame {
+	return frame{Style: template.CSS(p.style), Script: template.JS(p.script)}
+}
 
-func (p *page) frameWith(nav []link) frame {
-	return frame{template.CSS(p.style), template.JS(p.script), nav}
+// withImagesFrom returns the page with a policy that lets it load images from this API and from an origin; "" = from neither.
+func (p *page) withImagesFrom(origin string) *page {
+	if origin == "" {
+		return p
+	}
+	with := *p
+	with.policy = strings.Replace(p.policy, "img-src data:", "img-src data: 'self' "+origin, 1)
+	return &with
 }
 
 // headers sets the headers of a page.
@@ -79,18 +93,21 @@ func (p *page) headers(h http.Header) {
 }
 
 // serve renders a page completely before it sends anything.
-func (p *page) serve(w http.ResponseWriter, view any) {
+func (p *page) serve(w http.ResponseWriter, view any) { p.serveWithStatus(w, http.StatusOK, view) }
+
+func (p *page) serveWithStatus(w http.ResponseWriter, status int, view any) {
 	text, err := p.write(view)
 	if err != nil {
 		http.Error(w, "The page cannot be shown.", http.StatusInternalServerError)
 		return
 	}
 	p.headers(w.Header())
+	w.WriteHeader(status)
 	_, _ = w.Write(text)
 }
 
 func (p *page) write(view any) ([]byte, error) {
 	var b bytes.Buffer
-	err := p.template.Execute(&b, view)
+	err := p.template().Execute(&b, view)
 	return escapeControls(b.Bytes()), err
 }

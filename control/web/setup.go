@@ -2,11 +2,10 @@ package web
 
 import (
 	"context"
-	"fmt"
-	"html"
 	"net/http"
 	"net/url"
 	"strings"
+	"time"
 
 	"github.com/moqmesh/moqmesh/control/internal/accountuse"
 	"github.com/moqmesh/moqmesh/internal/controlapi/apitypes"
@@ -14,16 +13,20 @@ import (
 
 // These pages answer a form, so they do not update themselves.
 var (
-	keyPage       = newPageWith("key", text("copy.js"), "frame-src 'self'", "usage.css", "setup.css")
-	recordingPage = newPageWith("recording", "", "media-src https: http:", "usage.css", "setup.css")
+	keyPage       = newPageWith("key", text("copy.js"), "frame-src 'self'", "usage.css", "setup.css", "dashboard.css")
+	recordingPage = newPageWith("recording", "", "media-src https: http:", "usage.css", "setup.css", "dashboard.css")
 )
 
 // setupDesk is implemented by a [Desk] that can create streams, and reach their keys and recordings.
 type setupDesk interface {
-	SomeStreams() (some []Stream, count int)
 	OriginRegions() []string
 	Setup(ctx context.Context, stream string) (*accountuse.Setup, error)
 	AddStream(ctx context.Context, v accountuse.NewStream) (apitypes.Stream, error)
+	// ChangeStream takes fields of PATCH /v1/streams/{id}.
+	ChangeStream(ctx context.Context, stream string, fields map[string]any) error
+	RemoveStream(ctx context.Context, stream string) error
+	// Link seats a viewer; subject "" = a random one.
+	Link(ctx context.Context, stream, subject string, life time.Duration) (accountuse.Link, error)
 	AddKey(ctx context.Context, stream string) (apitypes.Stream, error)
 	RemoveKey(ctx context.Context, stream, key string) error
 	ViewerToken(ctx context.Context, stream string) (string, error)
@@ -33,13 +36,16 @@ type setupDesk interface {
 }
 
 func (o *operator) handleSetup(mux *http.ServeMux) {
-	mux.HandleFunc("POST /operator/add-stream", form(o.addStream))
-	mux.HandleFunc("POST /operator/add-key", form(o.addKey))
-	mux.HandleFunc("POST /operator/remove-key", form(removal(o.setup.RemoveKey, "keys")))
-	mux.HandleFunc("POST /operator/watch", form(o.watch))
-	mux.HandleFunc("POST /operator/recording", form(o.showRecording))
-	mux.HandleFunc("POST /operator/remove-recording", form(removal(o.setup.RemoveTimeline, "recordings")))
-	mux.HandleFunc("POST /operator/change-recording", form(o.changeRecording))
+	mux.HandleFunc("POST /operator/add-stream", o.form(o.addStream))
+	mux.HandleFunc("POST /operator/change-stream", o.form(o.changeStream))
+	mux.HandleFunc("POST /operator/remove-stream", o.form(o.removeStream))
+	mux.HandleFunc("POST /operator/link", o.form(o.showLink))
+	mux.HandleFunc("POST /operator/add-key", o.form(o.addKey))
+	mux.HandleFunc("POST /operator/remove-key", o.form(removal(o.setup.RemoveKey, "keys")))
+	mux.HandleFunc("POST /operator/watch", o.form(o.watch))
+	mux.HandleFunc("POST /operator/recording", o.form(o.showRecording))
+	mux.HandleFunc("POST /operator/remove-recording", o.form(removal(o.setup.RemoveTimeline, "recordings")))
+	mux.HandleFunc("POST /operator/change-recording", o.form(o.changeRecording))
 }
 
 func (o *operator) addStream(w http.ResponseWriter, r *http.Request) error {
@@ -105,12 +111,13 @@ func (o *operator) showRecording(w http.ResponseWriter, r *http.Request) error {
 // setupView is the data of the templates in setup.html.
 type setupView struct {
 	*accountuse.Setup
-	Acts bool
-	api  string // public URL, with a slash at the end
+	Acts    bool
+	Regions []string // to choose from
+	api     string   // public URL, with a slash at the end
 }
 
 func (o *operator) viewOf(r *http.Request, s *accountuse.Setup) *setupView {
-	v := &setupView{Setup: s, Acts: o.acts(r), api: strings.TrimSuffix(s.Watch, "watch/"+s.ID)}
+	v := &setupView{Setup: s, Acts: o.acts(r), Regions: o.setup.OriginRegions(), api: strings.TrimSuffix(s.Watch, "watch/"+s.ID)}
 	if v.api == "" { // public_url is not set
 		if v.api = "https://" + r.Host + "/"; r.TLS == nil {
 			v.api = "http://" + r.Host + "/"
@@ -122,6 +129,9 @@ func (o *operator) viewOf(r *http.Request, s *accountuse.Setup) *setupView {
 // field is a text to copy. One without a text is not shown.
 type field struct{ ID, Label, Text string }
 
+// Complete reports whether the text works as it is, without a key in place of a placeholder.
+func (f field) Complete() bool { return !strings.Contains(f.Text, apitypes.KeyPlaceholder) }
+
 // HasIngest reports whether any ingest has told the API its address.
 func (v setupView) HasIngest() bool { return v.Ingest != apitypes.IngestAddresses{} }
 
@@ -132,25 +142,6 @@ func (v setupView) Publishing() []field {
 		{"server", "OBS server", server(v.Ingest.RTMP)}, {"server-tls", "OBS server with TLS", server(v.Ingest.RTMPS)},
 		{"key", "Stream key", v.Key}, {"srt", "SRT", v.Ingest.SRT}, {"whip", "WHIP", v.Ingest.WHIP},
 	}
-}
-
-// Sharing returns the addresses for viewers, and the embed code.
-func (v setupView) Sharing() []field {
-	link, token := v.api+"watch/"+v.ID, ""
-	if !v.Public {
-		link, token = link+"#token="+apitypes.TokenPlaceholder, ` token="`+apitypes.TokenPlaceholder+`"`
-	}
-	const embed = `<script type="module" src="%splay/bundle/moq-player.js"></script>
-<moq-player api="%[1]s" stream="%s"%s></moq-player>`
-	return []field{
-		{"link", "Watch page", link}, {"hls", "HLS", v.HLS}, {"thumbnail", "Thumbnail", v.Thumbnail},
-		{"embed", "Embed code", fmt.Sprintf(embed, html.EscapeString(v.api), v.ID, token)},
-	}
-}
-
-// NeedsToken reports whether an address has a placeholder for a viewer's token.
-func (v setupView) NeedsToken() bool {
-	return !v.Public || strings.Contains(v.HLS, "/"+apitypes.TokenPlaceholder+"/")
 }
 
 // Length returns how long the media of a timeline lasts.

@@ -291,9 +291,9 @@ func TestOperatorPage(t *testing.T) {
 	d := &fakeDesk{}
 	h := Operator("mesh", d)
 	w := get(t, h, request("GET", "/operator?of=tn_x&after=t0", ""))
-	holds(t, w, "<title>mesh: operator", ">17<", "no longer has a publisher", "<b>Region east</b> takes no new viewers: origin down", "(3 changes within a minute)", "(no longer so)",
+	holds(t, w, "<title>mesh: relays", ">17<", "no longer has a publisher", "<b>Region east</b> takes no new viewers: origin down", "(3 changes within a minute)", "(no longer so)",
 		"is down: clock is off</p>", "3m0s behind.", "Let NTP set the clock of the host.", "east-edge9", "no edge is known to serve", `href="status"`,
-		`name="on" value="false"`, `name="token" value="t1"`, `href="operator?after=t1&amp;of=tn_x"`, ">east-edge1</small>", `href="http://10.0.0.1:4480/routes"`)
+		`name="on" value="false"`, `name="token" value="t1"`, `href="operator/relays?after=t1&amp;of=tn_x"`, ">east-edge1</small>", `href="http://10.0.0.1:4480/routes"`)
 	if d.search != (Search{Of: "tn_x", After: "t0"}) {
 		t.Errorf("searched %+v", d.search)
 	}

@@ -91,7 +91,7 @@ func operatorSeesHub(t *testing.T, b *testbrowser.Browser, urls demoURLs, stream
 		t.Fatal(err)
 	}
 	operator := strings.Replace(urls.Page, "//", "//"+url.UserPassword("operator", key).String()+"@", 1) + "operator"
-	page := b.OpenURL(t, "demo-operator", operator)
+	page := b.OpenURL(t, "demo-operator", operator+"/relays")
 	page.Become(t, `document.querySelectorAll(".bars rect").length === 3 && document.body.textContent.includes("67 % less than pulling everything")`)
 	page.Screenshot(t, "demo-operator")
 	page = b.OpenURL(t, "demo-map", operator+"/map?stream="+stream)

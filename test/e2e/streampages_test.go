@@ -23,6 +23,7 @@ func TestStreamFromTheOperatorsPages(t *testing.T) {
 		t.Helper()
 		p.Become(t, `document.readyState === "complete" && document.querySelector("`+selector+`") !== null`)
 	}
+	p.Click(t, `nav a[href$="relays"]`)
 	shows("#service-archive")
 	lookAt(t, p, "services")
 	p.Click(t, `nav a[href$="streams"]`)

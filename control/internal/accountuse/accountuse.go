@@ -120,7 +120,6 @@ func Days(rows []ledger.Row) (days []Day) {
 type Stream struct {
 	onair.Status
 	Usage
-	Copies int // relays with viewers; set only in [OnAir]
 }
 
 // Busiest returns up to limit streams: the live ones first, then by viewers and traffic.
@@ -139,21 +138,4 @@ type Detail struct {
 	At      time.Time
 	Days    []Day
 	Busiest []Stream
-}
-
-// OnAir has the busiest of all streams that are live or watched.
-type OnAir struct {
-	At      time.Time
-	Count   int // of all of them
-	Busiest []Stream
-	// Copies and Fewest are as in [apitypes.Copies].
-	Copies, Fewest int
-}
-
-// Audience is a stream with its history.
-type Audience struct {
-	onair.Status
-	At             time.Time
-	Minutes, Hours []onair.Point
-	Relays         map[string]int // its viewers at each
 }

@@ -1,0 +1,53 @@
+package web
+
+import (
+	"net/http"
+	"time"
+
+	"github.com/moqmesh/moqmesh/control/internal/accountuse"
+	"github.com/moqmesh/moqmesh/internal/controlapi/apitypes"
+)
+
+var viewerPage = newDashboard("viewer")
+
+var viewerPeriods = []period{{Key: "all", Title: "All visits"}, {Key: "1h", Title: "Last hour", answered: time.Hour}, {Key: "24h", Title: "Last 24 hours", answered: 24 * time.Hour}}
+
+// viewerView is the data of the page of one viewer.
+type viewerView struct {
+	dashboard
+	Stream    *accountuse.Audience
+	Subject   string
+	Period    period
+	Diagnosis *apitypes.ViewerDiagnosis // nil = nothing was measured in the period
+}
+
+func (o *operator) showViewer(w http.ResponseWriter, r *http.Request) {
+	s, err := o.live.Audience(r.Context(), r.FormValue("id"))
+	if err == nil && s == nil {
+		http.Error(w, "There is no such stream.", http.StatusNotFound)
+		return
+	}
+	v := viewerView{dashboard: o.dashboard(r, viewerPage, "streams"), Subject: r.FormValue("subject"), Period: periodOf(r, viewerPeriods, 0)}
+	if err == nil {
+		v.Stream = s
+		v.Diagnosis, err = o.live.ViewerDiagnosis(r.Context(), s.Stream, v.Subject, v.Period.answered)
+	}
+	v.Failed = err != nil
+	viewerPage.serve(w, v)
+}
+
+func (viewerView) Periods() []period { return viewerPeriods }
+
+func (v viewerView) Answer() answerView {
+	return answerView{Answer: v.Diagnosis.Answer, places: viewerPlaces}
+}
+
+func (v viewerView) Plots() (all []plot) {
+	d := v.Diagnosis
+	step := max(time.Duration(d.StepS)*time.Second, time.Second)
+	axis := newAxis(d.To, d.To.Truncate(step).Add(step).Sub(d.From.Truncate(step)), step)
+	for _, m := range []measure{freezesMeasure, bitrateMeasure, lossMeasure, roundTripMeasure} {
+		all = append(all, axis.plotOf(m, d.Points))
+	}
+	return all
+}
