@@ -12,6 +12,7 @@ import (
 	"time"
 
 	"github.com/moqmesh/moqmesh/internal/controlapi"
+	"github.com/moqmesh/moqmesh/internal/controlapi/apitypes"
 	"github.com/moqmesh/moqmesh/internal/tasklog"
 	"github.com/moqmesh/moqmesh/internal/timing"
 	"github.com/moqmesh/moqmesh/relay/admin"
@@ -42,7 +43,7 @@ type evidenceCarrier struct {
 
 func newEvidenceCarrier(node string, c clients, failures *tasklog.Log) *evidenceCarrier {
 	return &evidenceCarrier{
-		relay: c.relay(), to: c.apis(), path: "/v1/fleet/evidence?node=" + url.QueryEscape(node),
+		relay: c.relay(), to: c.apis(), path: apitypes.EvidencePath + "?node=" + url.QueryEscape(node),
 		failures: failures, queued: make(chan struct{}, 1),
 	}
 }

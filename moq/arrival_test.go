@@ -66,7 +66,7 @@ func (a *arriving) read(name string) (*Subscription, *TrackWriter) {
 func (a *arriving) describe(source *fakeSource) *TrackWriter {
 	a.t.Helper()
 	w := source.opened[len(source.opened)-1]
-	if err := w.SetInfo(TrackInfo{MaxAge: time.Second, Timescale: 1000}); err != nil {
+	if err := w.SetInfo(TrackInfo{MaxAge: time.Minute, Timescale: 1000}); err != nil {
 		a.t.Fatal(err)
 	}
 	return w
@@ -124,6 +124,24 @@ func TestArrivalOfAHealthyBroadcast(t *testing.T) {
 		if got := a.take(); !got.Ended || got.Sample.LengthMs() != 0 {
 			t.Errorf("after the end: %+v", got)
 		}
+	}
+}
+
+func TestPastGroupsDoNotHoldUpLiveOnes(t *testing.T) {
+	a := newArriving(t, 9, 2)
+	_, video := a.read("video")
+	past := uint64(a.now.UnixMilli())
+	a.pass(time.Second, map[*TrackWriter]int{video: 1000})
+	g, err := video.Group(past / uint64(frameTime.Milliseconds()))
+	if err == nil {
+		err = g.WriteFrame(Frame{Timestamp: past, Payload: []byte("its rest is slow to come")})
+	}
+	if err != nil {
+		t.Fatal(err)
+	}
+	a.pass(2*time.Second, map[*TrackWriter]int{video: 1000})
+	if got := a.take().Sample; got.Troubled() {
+		t.Errorf("got %+v", got)
 	}
 }
 

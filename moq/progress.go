@@ -204,7 +204,7 @@ func (t *Track) sampleLocked(elapsed time.Duration) progress {
 // reachedLocked returns the timestamp of the last frame in the oldest group that is still arriving,
 // or else in the newest. The newest alone would hide a narrow link, over which it is sent first.
 func (t *Track) reachedLocked() (timestamp uint64, ok bool) {
-	g := t.oldestArrivingLocked()
+	g := t.oldestArrivingLocked(0)
 	if g == nil {
 		return 0, false
 	}
@@ -212,8 +212,8 @@ func (t *Track) reachedLocked() (timestamp uint64, ok bool) {
 	return timestamp, true
 }
 
-// oldestArrivingLocked returns the group that reachedLocked is about, or nil.
-func (t *Track) oldestArrivingLocked() *Group {
+// oldestArrivingLocked returns the group that reachedLocked is about, or nil. It looks back no further than the group from.
+func (t *Track) oldestArrivingLocked(from uint64) *Group {
 	g := t.edgeLocked()
 	open := 0
 	for _, f := range t.feeds.in[:feedSecond] {
@@ -221,7 +221,7 @@ func (t *Track) oldestArrivingLocked() *Group {
 			open += f.open
 		}
 	}
-	for i := len(t.framed) - 1; i >= 0 && open > 0; i-- {
+	for i := len(t.framed) - 1; i >= 0 && open > 0 && t.framed[i].Sequence >= from; i-- {
 		if older := t.framed[i]; older.arrivingLocked() {
 			g, open = older, open-len(older.writers)
 		}

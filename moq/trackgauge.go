@@ -41,6 +41,7 @@ type trackGauge struct {
 	counted received  // by then
 	first   uint64    // the timestamp at which measuring began
 	reached time.Duration
+	group   uint64 // in which that is; older ones are for readers who have asked for the past
 
 	bytes uint64        // since measuring began
 	span  time.Duration // the media time that they cover
@@ -85,7 +86,7 @@ func (g *trackGauge) measureLocked(now time.Time, t *Track) (p trackProgress) {
 	p.received = received{t.received.bytes - g.counted.bytes, t.received.frames - g.counted.frames}
 	g.seen, g.counted = now, t.received
 	g.bytes += p.bytes
-	if oldest := t.oldestArrivingLocked(); oldest != nil {
+	if oldest := t.oldestArrivingLocked(g.group); oldest != nil {
 		_, timestamp := oldest.spanLocked()
 		seconds := (float64(timestamp) - float64(g.first)) / float64(t.info.Timescale)
 		reached := time.Duration(min(max(seconds, -longestTimeline.Seconds()), longestTimeline.Seconds()) * float64(time.Second))
@@ -93,7 +94,7 @@ func (g *trackGauge) measureLocked(now time.Time, t *Track) (p trackProgress) {
 			g.span += step
 		}
 		p.advanced, p.partial = reached != g.reached, oldest.pending > 0 || oldest != t.edgeLocked()
-		g.reached = reached
+		g.reached, g.group = reached, oldest.Sequence
 		g.stalls.Advance(now, reached, int(p.frames))
 	}
 	p.stalled = g.stalls.Take(now)
