@@ -13,9 +13,9 @@ import (
 
 	"github.com/moqmesh/moqmesh/internal/controlapi"
 	"github.com/moqmesh/moqmesh/internal/controlapi/apitypes"
+	"github.com/moqmesh/moqmesh/internal/evidence"
 	"github.com/moqmesh/moqmesh/internal/tasklog"
 	"github.com/moqmesh/moqmesh/internal/timing"
-	"github.com/moqmesh/moqmesh/relay/admin"
 )
 
 const (
@@ -25,11 +25,18 @@ const (
 	lastEvidenceTimeout = time.Second
 	// olderRelayWait is how long it takes until a relay without evidence is asked again. It may have been upgraded.
 	olderRelayWait = 30 * time.Second
+	// fetchAgainAfter is the least time between requests that bring nothing.
+	fetchAgainAfter = 500 * time.Millisecond
+	// quietFetches is how many of them fail before that is logged. By then the watcher has noticed a relay that is down.
+	quietFetches = 10
+	// maxBatchBytes is above a full batch, whose series have the few samples that a relay takes without being asked.
+	maxBatchBytes = 8 << 20
 )
 
 // evidenceCarrier takes the series that the relay measures to one of the APIs, which share their store.
 type evidenceCarrier struct {
-	relay    *admin.Client
+	relay    *controlapi.Client // for its admin port
+	watch    *watcher
 	to       []*controlapi.Client
 	path     string
 	failures *tasklog.Log
@@ -41,11 +48,16 @@ type evidenceCarrier struct {
 	next       int           // index in to of the API to try first; owned by whoever uploads
 }
 
-func newEvidenceCarrier(node string, c clients, failures *tasklog.Log) *evidenceCarrier {
-	return &evidenceCarrier{
-		relay: c.relay(), to: c.apis(), path: apitypes.EvidencePath + "?node=" + url.QueryEscape(node),
-		failures: failures, queued: make(chan struct{}, 1),
+func newEvidenceCarrier(node string, c clients, watch *watcher) (*evidenceCarrier, error) {
+	adminURL, err := url.Parse(c.adminURL)
+	if err != nil {
+		return nil, errors.New("admin.url: not a URL")
 	}
+	return &evidenceCarrier{
+		relay: &controlapi.Client{Base: adminURL, CurrentKey: c.adminKey, Transport: c.transport, MaxAnswer: maxBatchBytes},
+		watch: watch, to: c.apis(), path: apitypes.EvidencePath + "?node=" + url.QueryEscape(node),
+		failures: watch.failures, queued: make(chan struct{}, 1),
+	}, nil
 }
 
 // run carries evidence until ctx ends, and then the rest.
@@ -59,28 +71,35 @@ func (c *evidenceCarrier) run(ctx context.Context) error {
 }
 
 func (c *evidenceCarrier) keepFetching(ctx context.Context) {
-	for ctx.Err() == nil {
-		_, err := c.fetch(ctx, false)
-		// The watcher logs a relay that does not answer or refuses the key.
-		_, unreachable := errors.AsType[*url.Error](err)
+	const failure = "no evidence from the relay"
+	for failed := 0; ctx.Err() == nil; {
+		asked := time.Now()
+		series, err := c.fetch(ctx, false)
 		switch {
-		case errors.Is(err, admin.ErrUnknownCall):
+		case err == nil:
+			failed = 0
+			c.failures.Note(failure, c.watch.relay.URL, nil)
+		case hasStatus(err, http.StatusNotFound):
 			_ = timing.Sleep(ctx, olderRelayWait)
-			continue
-		case !unreachable && !errors.Is(err, admin.ErrKey) && ctx.Err() == nil:
-			c.failures.Note("no evidence from the relay", c.relay.URL, err)
+		default:
+			failed++
+			if seen := c.watch.newest.Load(); seen == nil || !seen.ok { // the watcher has logged that
+				failed = 0
+			}
+			if failed > quietFetches {
+				c.failures.Note(failure, c.watch.relay.URL, err)
+			}
 		}
-		if err != nil {
-			_ = timing.Sleep(ctx, period/4)
+		if series == 0 {
+			_ = timing.Sleep(ctx, fetchAgainAfter-time.Since(asked))
 		}
 	}
 }
 
 // fetch queues the relay's next batch, and returns the number of its series.
 func (c *evidenceCarrier) fetch(ctx context.Context, last bool) (series int, err error) {
-	ctx, cancel := context.WithTimeout(ctx, evidenceTimeout)
-	defer cancel()
-	batch, err := c.relay.Evidence(ctx, admin.EvidenceRequest{Received: c.received, Last: last})
+	var batch evidence.Batch
+	err = c.relay.PostJSON(ctx, evidence.BatchPath, evidence.BatchRequest{Received: c.received, Last: last}, &batch, evidenceTimeout)
 	if err != nil {
 		return 0, err
 	}

@@ -25,7 +25,7 @@ type measuringRelay struct {
 	ended bool
 }
 
-func (r *measuringRelay) Evidence(ctx context.Context, req admin.EvidenceRequest) (b admin.EvidenceBatch) {
+func (r *measuringRelay) Evidence(ctx context.Context, req evidence.BatchRequest) (b evidence.Batch) {
 	b.Number = req.Received + 1
 	switch {
 	case req.Last && !r.ended:

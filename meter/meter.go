@@ -78,7 +78,11 @@ func New(ctx context.Context, cfg Config, opts Options) (*Meter, error) {
 	}
 	m.apply = &applier{orders: orders, relay: relay(), scopeFile: scopefile.Keeper{Path: cfg.ScopeFile}, coordinator: cfg.CoordinatorFile, failures: failures}
 	m.apply.recall()
-	m.evidence = newEvidenceCarrier(cfg.Node, clients, failures)
+	carrier, err := newEvidenceCarrier(cfg.Node, clients, m.watch)
+	if err != nil {
+		return nil, err
+	}
+	m.evidence = carrier
 	m.prober = newProber(len(cfg.API), log)
 	for i, api := range clients.apis() {
 		if cfg.Node != "" {

@@ -5,12 +5,14 @@ import (
 	"errors"
 	"fmt"
 	"net"
+	"net/url"
 	"slices"
 	"sync"
 	"testing"
 	"testing/synctest"
 	"time"
 
+	"github.com/moqmesh/moqmesh/internal/controlapi"
 	"github.com/moqmesh/moqmesh/internal/controlapi/tokenid"
 	"github.com/moqmesh/moqmesh/internal/evidence"
 	"github.com/moqmesh/moqmesh/internal/observe"
@@ -19,7 +21,6 @@ import (
 	"github.com/moqmesh/moqmesh/moq"
 	"github.com/moqmesh/moqmesh/moq/client"
 	"github.com/moqmesh/moqmesh/moq/wire/lite"
-	"github.com/moqmesh/moqmesh/relay/admin"
 	"github.com/moqmesh/moqmesh/token"
 )
 
@@ -38,13 +39,13 @@ type dossier struct {
 }
 
 // collect asks for evidence until that fails or the test ends.
-func collect(t *testing.T, ask func(context.Context, admin.EvidenceRequest) (admin.EvidenceBatch, error)) *dossier {
+func collect(t *testing.T, ask func(context.Context, evidence.BatchRequest) (evidence.Batch, error)) *dossier {
 	d := new(dossier)
 	var asking sync.WaitGroup
 	t.Cleanup(asking.Wait)
 	asking.Go(func() {
 		for received := uint64(0); t.Context().Err() == nil; {
-			batch, err := ask(t.Context(), admin.EvidenceRequest{Received: received})
+			batch, err := ask(t.Context(), evidence.BatchRequest{Received: received})
 			if err != nil {
 				return
 			}
@@ -130,7 +131,7 @@ func inStudio(t *testing.T, test func(t *testing.T, s *studio)) {
 		s := &studio{bubble: inBubble(t, withKey(file), withVersions(lite.V06, lite.V07WIP)), key: k}
 		s.keepRoutes(t)
 		t.Cleanup(func() { s.collector.Close(cancelled(t)) })
-		s.dossier = collect(t, func(ctx context.Context, r admin.EvidenceRequest) (admin.EvidenceBatch, error) {
+		s.dossier = collect(t, func(ctx context.Context, r evidence.BatchRequest) (evidence.Batch, error) {
 			return s.collector.Evidence(ctx, r), nil
 		})
 		s.publisher, s.uplink = s.connect(t, ticket{publish: "**"}, lite.RolePublisher)
@@ -403,7 +404,11 @@ func TestRelayHandsOverItsLastEvidence(t *testing.T) {
 	t.Parallel()
 	scopes := newScopeFile(t)
 	n := start(t, withAgent(t, scopes, ""))
-	d := collect(t, n.agent().Evidence)
+	port := controlapi.Client{Base: &url.URL{Scheme: "http", Host: n.Addrs()["admin"].String()}, Key: adminKey, Transport: webClient.Transport}
+	d := collect(t, func(ctx context.Context, r evidence.BatchRequest) (b evidence.Batch, err error) {
+		err = port.PostJSON(ctx, evidence.BatchPath, r, &b, patience)
+		return b, err
+	})
 	id := tokenid.New(measuredStream, "x")
 	w := dial(t, n.url("moqt", "/tn_x"+scopes.query(t, "tn_x", "pub"))).publish(t, "cam", "video")
 	watchLive(t, dial(t, n.url("ws", "/tn_x"+scopes.query(t, "tn_x", id))), "cam")

@@ -56,7 +56,7 @@ func (r *Relay) listen(ctx context.Context) error {
 		Sessions: r.sessions, SessionLog: r.sessionLog, Origin: r.origin, Cluster: r.cluster, Links: &r.links,
 		ScopeFile: r.scopes.get, Addrs: r.Addrs, Listeners: r.accepting,
 		Certs: r.certs, WebCerts: r.webCerts, AdminCerts: r.adminCerts, Dials: r.dials,
-		Tally: r.tally, Accounts: r.accounts, EvidenceSource: r.collector,
+		Tally: r.tally, Accounts: r.accounts, Source: r.collector,
 	}
 	return r.listenWeb(cfg)
 }

@@ -7,6 +7,7 @@ import (
 	"strings"
 	"time"
 
+	"github.com/moqmesh/moqmesh/internal/evidence"
 	"github.com/moqmesh/moqmesh/moq/session"
 	"github.com/moqmesh/moqmesh/moq/transport"
 	"github.com/moqmesh/moqmesh/moq/wire/lite"
@@ -55,6 +56,7 @@ type joining struct {
 
 	credential credential
 	account    accounts.Client
+	delivered  evidence.Delivered
 }
 
 // join fills in j, and reports whether the session has got a place.
@@ -87,7 +89,7 @@ func (r *Relay) handshake(ctx context.Context, a sessions.Arrival, log *slog.Log
 	}
 	return session.Open(ctx, a.Conn, a.ALPN, r.versions, session.Config{
 		Server: true, Located: a.Request.Transport == "webtransport", Setup: setup, Tracks: true, Ranges: true,
-		Limits: clientLimits(r.cfg.Load()), Log: log, Counters: &r.sessions.Tiers.Get("").Counters,
+		Limits: clientLimits(r.cfg.Load()), Log: log, Counters: &r.sessions.Tiers.Get("").Counters, Delivered: &j.delivered,
 		Authority: &j.credential, Subscriptions: &j.account, OnJoin: j.account.OnJoin, IsLink: func() bool { return j.grant.Peer },
 	})
 }
@@ -159,7 +161,7 @@ func (r *Relay) runSession(ctx context.Context, s *sessions.Session, j *joining)
 		defer s.EndIdle(e)()
 		access.Reads = s.Reads(e)
 	}
-	defer r.measureViewer(s, &access)()
+	defer r.measureViewer(s, &j.delivered)()
 	metered := r.usage.Session(s.Usage)
 	err = e.Run(ctx, r.cluster.Restrict(access, s.ID, j.setup.Hop))
 	metered.End(session.EndOf(err), sessions.ReasonOf(err))

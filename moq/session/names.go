@@ -12,7 +12,6 @@ type (
 	Control       = core.Control
 	Counters      = core.Counters
 	Delays        = core.Delays
-	Delivered     = core.Delivered
 	End           = core.End
 	Limit         = core.Limit
 	Limited       = core.Limited

@@ -19,9 +19,6 @@ const maxAnswer = 8 << 20
 // ErrKey means that the port has another key than [Client.Key].
 var ErrKey = errors.New("the key of the admin port is missing or wrong")
 
-// ErrUnknownCall means that the relay is of a release without that call.
-var ErrUnknownCall = errors.New("the relay does not know this call")
-
 // Client is a client of the admin port. Its methods may be called concurrently.
 type Client struct {
 	// URL is the address of the port, such as "http://127.0.0.1:4480".
@@ -84,8 +81,6 @@ func (c *Client) do(ctx context.Context, method, call string, in, out any) error
 		return fmt.Errorf("admin port: %w", err)
 	case res.StatusCode == http.StatusUnauthorized:
 		return fmt.Errorf("admin port: status %d: %w", res.StatusCode, ErrKey)
-	case res.StatusCode == http.StatusNotFound && call == "evidence":
-		return fmt.Errorf("admin port: status %d: %w", res.StatusCode, ErrUnknownCall)
 	case res.StatusCode != http.StatusOK:
 		return fmt.Errorf("admin port: status %d%s", res.StatusCode, reason(got))
 	case len(got) > maxAnswer:

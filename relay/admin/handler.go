@@ -4,7 +4,7 @@
 //	GET  /v1/state                     -> State
 //	POST /v1/close     {"ids":["…"]}   -> {"closed":1}
 //	POST /v1/cordon    {"on":true}     -> {"on":true}
-//	POST /v1/evidence  {"received":7}  -> EvidenceBatch
+//	POST /v1/evidence  {"received":7}  -> evidence.Batch
 //
 // [Handler] serves a [Relay], [Client] asks it. Errors are {"error":"…"} with status 400,
 // 401, 404, 405 or 413.
@@ -20,6 +20,8 @@ import (
 	"io"
 	"net/http"
 	"strings"
+
+	"github.com/moqmesh/moqmesh/internal/evidence"
 )
 
 // Relay is the relay behind the port. Its methods are called concurrently and do not block.
@@ -52,8 +54,8 @@ func Handler(r Relay, key func() string) http.Handler {
 		r.Cordon(*in.On)
 		answer(w, http.StatusOK, in)
 	})
-	if source, ok := r.(EvidenceSource); ok {
-		mux.HandleFunc("POST /v1/evidence", serveEvidence(source))
+	if source, ok := r.(evidence.Source); ok {
+		mux.HandleFunc("POST "+evidence.BatchPath, serveEvidence(source))
 	}
 	return http.HandlerFunc(func(w http.ResponseWriter, req *http.Request) {
 		if !hasKey(req, key()) {
@@ -63,6 +65,15 @@ func Handler(r Relay, key func() string) http.Handler {
 		}
 		mux.ServeHTTP(w, req)
 	})
+}
+
+func serveEvidence(source evidence.Source) http.HandlerFunc {
+	return func(w http.ResponseWriter, req *http.Request) {
+		var in evidence.BatchRequest
+		if read(w, req, &in, func() error { return nil }) {
+			answer(w, http.StatusOK, source.Evidence(req.Context(), in))
+		}
+	}
 }
 
 func (c *closeRequest) check() error {

@@ -38,8 +38,6 @@ type Access struct {
 	// Counting, if not nil, takes the place of Counters. Its owner may store other counters while the session runs, but
 	// never nil. A subscription or an announcement ends in the counters in which it started.
 	Counting *atomic.Pointer[Counters]
-	// Delivered, if not nil, is kept up to date for this session alone.
-	Delivered *Delivered
 }
 
 // WithDefaults replaces nil functions. With NoSubscribe, Subscribe allows nothing.

@@ -4,6 +4,7 @@ import (
 	"log/slog"
 	"math/rand/v2"
 
+	"github.com/moqmesh/moqmesh/internal/evidence"
 	"github.com/moqmesh/moqmesh/internal/renewal"
 	"github.com/moqmesh/moqmesh/moq"
 	"github.com/moqmesh/moqmesh/moq/wire/lite"
@@ -49,6 +50,8 @@ type Config struct {
 	Log *slog.Logger
 	// Counters can be shared by sessions; nil counts nothing.
 	Counters *Counters
+	// Delivered, if not nil, is kept up to date for this session alone.
+	Delivered *evidence.Delivered
 	// Subscriptions, if not nil, has to agree to each subscription of the peer, in addition to the limits. Give is called
 	// when one has ended. Neither method may block.
 	Subscriptions interface {

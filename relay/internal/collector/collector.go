@@ -14,7 +14,6 @@ import (
 	"github.com/moqmesh/moqmesh/internal/observe"
 	"github.com/moqmesh/moqmesh/internal/timing"
 	"github.com/moqmesh/moqmesh/moq"
-	"github.com/moqmesh/moqmesh/relay/admin"
 )
 
 const (
@@ -29,7 +28,7 @@ const (
 	lastWait = 2 * time.Second
 )
 
-// Collector is an [admin.EvidenceSource]. Make it with New.
+// Collector is an [evidence.Source]. Make it with New.
 type Collector struct {
 	origin   *moq.Origin
 	hop      string
@@ -42,12 +41,12 @@ type Collector struct {
 	lastID     uint64
 	measuring  *measurement // nil while no agent collects
 	closed     bool
-	due        bool                // the outbox may have series for the agent
-	changed    gate.Gate           // opens when due changes
-	unanswered int                 // requests that wait
-	answered   time.Time           // when the last one ended
-	batch      admin.EvidenceBatch // the last one; it keeps its series until the agent has received them
-	refused    uint64              // by the outbox, as of that batch
+	due        bool           // the outbox may have series for the agent
+	changed    gate.Gate      // opens when due changes
+	unanswered int            // requests that wait
+	answered   time.Time      // when the last one ended
+	batch      evidence.Batch // the last one; it keeps its series until the agent has received them
+	refused    uint64         // by the outbox, as of that batch
 }
 
 // measurement is the time in which an agent collects.
@@ -65,14 +64,14 @@ func New(origin *moq.Origin) *Collector {
 	return &Collector{
 		origin: origin, hop: strconv.FormatUint(origin.ID(), 10), idPrefix: observe.NewIDPrefix(),
 		outbox: evidence.NewOutbox(maxSeries), viewers: make(map[*Viewer]struct{}),
-		batch: admin.EvidenceBatch{Number: rand.Uint64N(1 << 52)}, // unlike any that an agent has from the relay's last run
+		batch: evidence.Batch{Number: rand.Uint64N(1 << 52)}, // unlike any that an agent has from the relay's last run
 	}
 }
 
-// Evidence implements [admin.EvidenceSource].
-func (c *Collector) Evidence(ctx context.Context, r admin.EvidenceRequest) admin.EvidenceBatch {
+// Evidence implements [evidence.Source].
+func (c *Collector) Evidence(ctx context.Context, r evidence.BatchRequest) evidence.Batch {
 	if mayWait := c.beginRequest(r); mayWait {
-		ctx, cancel := context.WithTimeout(ctx, admin.EvidenceWait)
+		ctx, cancel := context.WithTimeout(ctx, evidence.BatchWait)
 		defer cancel()
 		_ = c.changed.Wait(ctx, &c.mu, func() bool { return c.due }) // without series, the batch is empty
 	}
@@ -88,7 +87,7 @@ func (c *Collector) Evidence(ctx context.Context, r admin.EvidenceRequest) admin
 	return c.batch
 }
 
-func (c *Collector) beginRequest(r admin.EvidenceRequest) (mayWait bool) {
+func (c *Collector) beginRequest(r evidence.BatchRequest) (mayWait bool) {
 	c.mu.Lock()
 	defer c.mu.Unlock()
 	c.unanswered++
@@ -108,7 +107,7 @@ func (c *Collector) beginRequest(r admin.EvidenceRequest) (mayWait bool) {
 
 func (c *Collector) nextBatchLocked(now time.Time) {
 	series, refused := c.outbox.Take(now), c.outbox.Refused()
-	c.batch = admin.EvidenceBatch{Number: c.batch.Number + 1, Report: evidence.Report{Series: series}, Dropped: refused - c.refused}
+	c.batch = evidence.Batch{Number: c.batch.Number + 1, Report: evidence.Report{Series: series}, Dropped: refused - c.refused}
 	c.refused = refused
 	c.setDueLocked(len(series) == evidence.MaxSeries)
 }

@@ -11,7 +11,6 @@ import (
 	"github.com/moqmesh/moqmesh/internal/evidence"
 	"github.com/moqmesh/moqmesh/moq"
 	"github.com/moqmesh/moqmesh/moq/session"
-	"github.com/moqmesh/moqmesh/relay/admin"
 )
 
 type fakeConn struct{ stats session.Stats }
@@ -22,6 +21,7 @@ func withViewers(n int) *Collector {
 	c := New(moq.NewOrigin(1, moq.NewCache(0)))
 	for i := range n {
 		v := &Viewer{Conn: new(fakeConn), Addr: netip.AddrFrom4([4]byte{10, byte(i >> 8), byte(i), 1}), Subject: fmt.Sprint(i)}
+		v.Delivered = new(evidence.Delivered)
 		v.Delivered.Subscriptions.Add(1)
 		c.Add(v)
 	}
@@ -32,11 +32,11 @@ func TestBatchIsRepeatedUntilItIsReceived(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		c := withViewers(evidence.MaxSeries + 1)
 		defer c.Close(t.Context())
-		start := c.Evidence(t.Context(), admin.EvidenceRequest{})
+		start := c.Evidence(t.Context(), evidence.BatchRequest{})
 		time.Sleep(evidence.Interval)
-		lost := c.Evidence(t.Context(), admin.EvidenceRequest{Received: start.Number})
-		again := c.Evidence(t.Context(), admin.EvidenceRequest{Received: start.Number})
-		rest := c.Evidence(t.Context(), admin.EvidenceRequest{Received: again.Number})
+		lost := c.Evidence(t.Context(), evidence.BatchRequest{Received: start.Number})
+		again := c.Evidence(t.Context(), evidence.BatchRequest{Received: start.Number})
+		rest := c.Evidence(t.Context(), evidence.BatchRequest{Received: again.Number})
 		if len(start.Series) != 0 || again.Number != lost.Number || len(again.Series) != evidence.MaxSeries || len(rest.Series) != 1 {
 			t.Errorf("batches of %d, %d, %d and %d series", len(start.Series), len(lost.Series), len(again.Series), len(rest.Series))
 		}
@@ -46,14 +46,14 @@ func TestBatchIsRepeatedUntilItIsReceived(t *testing.T) {
 func TestMeasuresOnlyForAnAgent(t *testing.T) {
 	for name, leave := range map[string]func(*Collector){
 		"it dies":  func(*Collector) { time.Sleep(time.Hour) },
-		"it stops": func(c *Collector) { c.Evidence(context.Background(), admin.EvidenceRequest{Last: true}) },
+		"it stops": func(c *Collector) { c.Evidence(context.Background(), evidence.BatchRequest{Last: true}) },
 	} {
 		synctest.Test(t, func(t *testing.T) {
 			c := withViewers(1)
 			time.Sleep(time.Hour)
-			c.Evidence(t.Context(), admin.EvidenceRequest{})
+			c.Evidence(t.Context(), evidence.BatchRequest{})
 			leave(c)
-			got := c.Evidence(t.Context(), admin.EvidenceRequest{Last: true}).Series
+			got := c.Evidence(t.Context(), evidence.BatchRequest{Last: true}).Series
 			if len(got) != 1 || !got[0].Ended || got[0].Total().LengthMs() > time.Minute.Milliseconds() {
 				t.Errorf("%s: %+v", name, got)
 			}

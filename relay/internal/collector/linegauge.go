@@ -15,7 +15,7 @@ const (
 	joinTime = 4 * time.Second
 )
 
-// reading is the state of a session at one time. See [session.Delivered] for the fields.
+// reading is the state of a session at one time. See [evidence.Delivered] for the fields.
 type reading struct {
 	session.Stats
 	subscriptions, written, backlog, dropped uint64

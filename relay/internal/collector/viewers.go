@@ -18,8 +18,7 @@ type Viewer struct {
 	Transport string
 	// Token is the id of the token with which the session began. Renewals keep its stream and subject.
 	Token, Subject string
-	// Delivered is for the session's [session.Access].
-	Delivered session.Delivered
+	Delivered      *evidence.Delivered
 
 	id   string // of its series; "" = it has none yet
 	line lineGauge
@@ -47,7 +46,7 @@ func (c *Collector) Add(v *Viewer) (end func()) {
 }
 
 func (v *Viewer) read() reading {
-	d := &v.Delivered
+	d := v.Delivered
 	return reading{
 		Stats: v.Conn.Stats(), subscriptions: d.Subscriptions.Load(), written: d.Bytes.Load(), backlog: d.Backlog.Load(),
 		dropped: d.DroppedGroups.Load(), transcoded: d.Transcoded.Load() > 0,

@@ -15,9 +15,9 @@ import (
 
 	"github.com/moqmesh/moqmesh/cluster"
 	"github.com/moqmesh/moqmesh/internal/certs"
+	"github.com/moqmesh/moqmesh/internal/evidence"
 	"github.com/moqmesh/moqmesh/internal/service/httpserve"
 	"github.com/moqmesh/moqmesh/moq"
-	"github.com/moqmesh/moqmesh/relay/admin"
 	"github.com/moqmesh/moqmesh/relay/auth"
 	"github.com/moqmesh/moqmesh/relay/conf"
 	"github.com/moqmesh/moqmesh/relay/internal/accounts"
@@ -29,7 +29,7 @@ import (
 
 // Relay gives access to the parts of a relay that are shown. It is an [admin.Relay].
 type Relay struct {
-	admin.EvidenceSource
+	evidence.Source
 
 	Config     func() *conf.Relay // in force
 	Log        *slog.Logger

@@ -87,6 +87,7 @@ func (p *Peer) Init(conn, sending core.Conn, cfg core.Config) {
 	p.Sender.ToRelay = p.Link.toRelay
 	p.Sender.OnFlatten = p.flattened
 	p.Sender.OnSent = cfg.OnSent
+	p.Sender.Delivered = cmp.Or(cfg.Delivered, p.Sender.Delivered)
 	p.warnApart.Interval, p.warnWithheld.Interval = apartEvery, apartEvery
 }
 
@@ -141,7 +142,6 @@ func (p *Peer) admit(access core.Access) {
 	l := p.Limits
 	p.Sender.Restrict(l, p.Admitted)
 	egress.CountIn(p.Sender, p.counters)
-	p.Sender.Delivered = cmp.Or(access.Delivered, p.Sender.Delivered)
 	p.Requests.SetMost(int64(l.Requests + l.Subscriptions))
 	p.Watches.SetMost(int64(l.AnnounceRequests))
 	p.HalfOpen = NewHalfOpen(l.Opening)

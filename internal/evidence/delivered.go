@@ -1,4 +1,4 @@
-package core
+package evidence
 
 import "sync/atomic"
 
