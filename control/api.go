@@ -85,6 +85,7 @@ var (
 func (s *Server) register(api huma.API) {
 	accounts, streams, recordings, hooks := s.accounts, s.streams, s.recordings, s.hooks
 	tokens, viewers, agents, relays := s.tokens, s.viewers, s.agents, s.relays
+	diagnoses := diagnosisAPI{streams, s.answers}
 
 	add(s, api, call{method: "POST", path: "/v1/accounts", who: operatorKey, name: "add-account", summary: "Create an account. Its key is in this response only", status: 201}, accounts.addAccount)
 	add(s, api, call{method: "GET", path: "/v1/accounts", who: operatorKey, name: "list-accounts", summary: "List accounts"}, accounts.listAccounts)
@@ -100,8 +101,11 @@ func (s *Server) register(api huma.API) {
 	add(s, api, call{method: "GET", path: "/v1/streams/{id}", who: accountCall, name: "stream", summary: "Show a stream"}, streams.oneStream)
 	add(s, api, call{method: "PATCH", path: "/v1/streams/{id}", who: accountCall, role: Operate, name: "change-stream", summary: "Change seats, turn, access or protection; absent fields stay the same"}, streams.changeStream)
 	add(s, api, call{method: "DELETE", path: "/v1/streams/{id}", who: accountCall, role: Operate, name: "remove-stream", summary: "Delete a stream, and close its tokens"}, streams.removeStream)
-	add(s, api, call{method: "GET", path: "/v1/streams/{id}/status", who: accountCall, name: "stream-status", summary: "Show whether a stream is live, its viewers and its bitrate"}, streams.streamStatus)
+	add(s, api, call{method: "GET", path: "/v1/streams/{id}/status", who: accountCall, name: "stream-status", summary: "Show whether a stream is live, its viewers, its bitrate, its health and its format"}, diagnoses.status)
 	add(s, api, call{method: "GET", path: "/v1/streams/{id}/audience", who: accountCall, name: "stream-audience", summary: "Show the viewers of a stream over time"}, streams.streamAudience)
+	add(s, api, call{method: "GET", path: "/v1/streams/{id}/diagnosis", who: accountCall, name: "stream-diagnosis", summary: "Say whether a stream was good, and if not, where the fault was"}, diagnoses.stream)
+	add(s, api, call{method: "GET", path: "/v1/streams/{id}/viewers", who: accountCall, name: "list-viewers", summary: "List the present and past viewers of a stream, and how they fared"}, diagnoses.listViewers)
+	add(s, api, call{method: "GET", path: "/v1/streams/{id}/viewers/diagnosis", who: accountCall, name: "viewer-diagnosis", summary: "Say whether a viewer's playback was good, and if not, where the fault was"}, diagnoses.viewer)
 	add(s, api, call{method: "POST", path: "/v1/streams/{id}/events", who: accountCall, role: Operate, name: "add-event", summary: "Add a timed event to a live stream", status: 201, frequent: true}, s.timedEvents.addEvent)
 
 	add(s, api, call{method: "POST", path: "/v1/streams/{id}/keys", who: accountCall, role: Operate, name: "add-stream-key", summary: "Create a key with which an encoder publishes the stream. It is in this response only", status: 201}, streams.addStreamKey)

@@ -4,7 +4,6 @@ import (
 	"context"
 	"fmt"
 	"net/http"
-	"slices"
 	"time"
 
 	"github.com/moqmesh/moqmesh/control/internal/agentdocs"
@@ -106,12 +105,9 @@ func (s evidenceAPI) takeBroadcast(now time.Time, known *agentdocs.Snapshot, ser
 		return
 	}
 	if !since.IsZero() {
-		series.Samples = slices.DeleteFunc(series.Samples, func(sample evidence.Sample) bool {
-			return sample.From+sample.LengthMs()/2 < since.UnixMilli()
-		})
-		if len(series.Samples) == 0 {
-			series.Encoder = nil
-		}
+		series, ok = quality.Since(series, since.UnixMilli())
 	}
-	s.recorder.Add(now, stream.Scope, stream.Stream, series)
+	if ok {
+		s.recorder.Add(now, stream.Scope, stream.Stream, series)
+	}
 }

@@ -8,6 +8,7 @@ import (
 	"slices"
 	"strings"
 	"testing"
+	"time"
 
 	"github.com/google/go-cmp/cmp"
 
@@ -41,6 +42,7 @@ func TestEveryListHasPages(t *testing.T) {
 	i := start(t, retrySettings(t))
 	scope, key := i.account()
 	stream := i.stream(key, `{"namespace":"cam"}`)
+	watched := show{instance: i, key: key, id: stream, began: now().Add(-time.Minute)}
 	for n := range 3 {
 		i.account()
 		i.stream(key, fmt.Sprintf(`{"namespace":"%d"}`, n))
@@ -48,6 +50,7 @@ func TestEveryListHasPages(t *testing.T) {
 		i.call("POST", "/v1/streams/"+stream+"/keys", key, "").want(201)
 		i.call("POST", "/v1/webhooks", key, `{"url":"http://127.0.0.1:1/"}`).want(201)
 		i.call("POST", "/v1/tokens/viewer", key, `{"stream":"`+stream+`"}`).want(200)
+		i.measureAt("edge", watched.session(fmt.Sprint("viewer ", n), "1", nil))
 		i.joinWith(fmt.Sprintf(`{"region":"r%d"}`, n), fmt.Sprintf("m%d.example", n))
 		run := apitypes.RunSummary{ID: "rc_a", Broadcast: scope + "/cam", Run: "1", First: now(), Last: now()}
 		own := run
@@ -58,6 +61,7 @@ func TestEveryListHasPages(t *testing.T) {
 			t.Fatal(err)
 		}
 	}
+	eventually(t, "the viewers are saved", func() bool { return len(watched.viewers("").Viewers) == 3 })
 	lists := map[string]struct{ path, list, field string }{
 		"list-accounts":     {"/v1/accounts?", "accounts", "scope"},
 		"list-account-keys": {"/v1/accounts/" + scope + "/keys?", "keys", "id"},
@@ -65,6 +69,7 @@ func TestEveryListHasPages(t *testing.T) {
 		"list-stream-keys":  {"/v1/streams/" + stream + "/keys?", "keys", "id"},
 		"list-webhooks":     {"/v1/webhooks?scope=" + scope, "webhooks", "id"},
 		"list-tokens":       {"/v1/tokens?", "tokens", "id"},
+		"list-viewers":      {"/v1/streams/" + stream + "/viewers?", "viewers", "subject"},
 		"list-members":      {"/v1/members?", "members", "id"},
 		"list-prices":       {"/v1/prices?", "regions", "region"},
 		"list-recordings":   {"/v1/recordings?scope=" + scope, "recordings", "archive"},

@@ -106,6 +106,7 @@ func New(ctx context.Context, cfg conf.Control, log *slog.Logger) (*Server, erro
 		return nil, fmt.Errorf("store %s: %w", config.RedactURL(at), err)
 	}
 	s.wire(proxies, webhook.Guard{Allowed: webhookNetworks})
+	s.answers.Region = s.usage.regionOf
 	s.services.round(ctx) // so that the first answers have addresses
 	s.loadPlan(ctx)
 	s.metrics.watch(s.tracker, s.docs)
@@ -174,6 +175,7 @@ func (s *Server) Run(ctx context.Context) error {
 		s.operators.Run, s.meters.Run, s.watchFleet, s.alerts.FollowAcks, s.watchStore, s.sweep, s.prober().Run,
 		s.usage.writer.Run, s.usage.settle, s.limits.WatchTraffic, s.limits.Notifier(s.watch).Run,
 		s.streamWatcher.run, s.rewinders.run, s.sendEvents, s.boundaries.run, s.services.run, s.watchConditions, s.timedEvents.publisher.Run,
+		s.recorder.Run,
 		func(ctx context.Context) error { defer leave(); return s.alerts.Run(ctx) },
 	}
 	// An instance that cannot send alerts must not lead.
@@ -194,6 +196,9 @@ func (s *Server) Run(ctx context.Context) error {
 	leaving, cancel := context.WithTimeout(context.WithoutCancel(ctx), time.Second)
 	defer cancel()
 	s.watch.Leave(leaving)
+	if err := s.recorder.Flush(leaving, time.Now()); err != nil {
+		s.log.Warn("the latest measurements of streams and viewers are not saved", "err", err)
+	}
 	return err
 }
 

@@ -50,10 +50,12 @@ func extend(s *evidence.Series, part evidence.Series) {
 
 // covers reports whether one of some samples, which are in order, has the middle of another.
 func covers(samples []evidence.Sample, other evidence.Sample) bool {
-	middle := other.From + other.LengthMs()/2
+	middle := middleOf(other)
 	i := sort.Search(len(samples), func(i int) bool { return samples[i].To > middle })
 	return i < len(samples) && samples[i].From <= middle
 }
+
+func middleOf(s evidence.Sample) int64 { return s.From + s.LengthMs()/2 }
 
 // mergeRuns merges the neighbours that are [evidence.Alike] and that wanted accepts. Only what arrives from the encoder makes the
 // chart of a stream, so an hour without trouble at any other observer needs just one sample.

@@ -6,6 +6,7 @@ import (
 
 	"github.com/moqmesh/moqmesh/control/internal/store"
 	"github.com/moqmesh/moqmesh/internal/evidence"
+	"github.com/moqmesh/moqmesh/internal/throttle"
 )
 
 // Refusal is why evidence was not kept.
@@ -33,11 +34,14 @@ type Config struct {
 type Recorder struct {
 	cfg     Config
 	backlog *backlog
+	limits  storeLimits
+	warned  throttle.Lines
+	chores  chores // used only by Run
 }
 
 // NewRecorder returns a recorder that saves nothing until it runs.
 func NewRecorder(cfg Config) *Recorder {
-	return &Recorder{cfg: cfg, backlog: newBacklog(maxWaiting)}
+	return &Recorder{cfg: cfg, backlog: newBacklog(maxWaiting), limits: defaultLimits, warned: throttle.Lines{Every: time.Hour}}
 }
 
 // Add takes a new part of a series about a stream of an account. It only touches memory, and does not keep s. The times of the
@@ -45,15 +49,15 @@ func NewRecorder(cfg Config) *Recorder {
 func (r *Recorder) Add(now time.Time, scope, stream string, s evidence.Series) (kept bool) {
 	s, ok := checked(now, s)
 	if !ok {
-		r.cfg.Refused(Invalid, 1)
+		r.refuse(now, Invalid, 1)
 		return false
 	}
 	if s.Observer.OfViewer() {
-		return r.queue(rowKey{scope: scope, stream: stream, subject: s.Subject}, s)
+		return r.queue(now, rowKey{scope: scope, stream: stream, subject: s.Subject}, s)
 	}
 	key := rowKey{scope: scope, stream: stream, node: s.Node, hourMs: hourOf(now.UnixMilli())}
 	if len(s.Samples) == 0 {
-		return r.queue(key, s)
+		return r.queue(now, key, s)
 	}
 	kept = true
 	for rest := s.Samples; len(rest) > 0; {
@@ -65,20 +69,31 @@ func (r *Recorder) Add(now time.Time, scope, stream string, s evidence.Series) (
 		part := s
 		part.Samples, rest = rest[:n], rest[n:]
 		part.Ended = s.Ended && len(rest) == 0
-		kept = r.queue(key, part) && kept
+		kept = r.queue(now, key, part) && kept
 	}
 	return kept
 }
 
-func (r *Recorder) queue(key rowKey, part evidence.Series) bool {
+func (r *Recorder) queue(now time.Time, key rowKey, part evidence.Series) bool {
 	kept, dropped := r.backlog.add(key, part)
 	if !kept {
-		r.cfg.Refused(Backlog, 1)
+		r.refuse(now, Backlog, 1)
 	}
 	if dropped > 0 {
-		r.cfg.Refused(RowFull, dropped)
+		r.refuse(now, RowFull, dropped)
 	}
 	return kept
+}
+
+// refuse counts series that were not kept, and logs when the store is the reason. Anybody can cause the other refusals.
+func (r *Recorder) refuse(now time.Time, why Refusal, series int) {
+	r.cfg.Refused(why, series)
+	if why != Backlog && why != StoreFull {
+		return
+	}
+	if _, ok := r.warned.Allow(now, string(why), ""); ok {
+		r.cfg.Log.Warn("some measurements of streams and viewers are not kept", "reason", string(why))
+	}
 }
 
 // hourOf returns the start of the hour that has a time, both in Unix milliseconds.

@@ -1,6 +1,10 @@
 package apitypes
 
-import "time"
+import (
+	"time"
+
+	"github.com/moqmesh/moqmesh/internal/evidence"
+)
 
 // StreamStatus says whether a stream is live, and how many watch it.
 type StreamStatus struct {
@@ -16,6 +20,15 @@ type StreamStatus struct {
 	Recording   bool      `json:"recording,omitempty" doc:"an archive records it now; not in events"`
 
 	RecordingMissing bool `json:"recording_missing,omitempty" doc:"it is live and has record, but no archive records it"`
+
+	Health StreamHealth      `json:"health,omitzero" required:"false" doc:"in the last minute; not in events"`
+	Format *evidence.Encoder `json:"format,omitempty" doc:"what the encoder sends to the ingest, and what is wrong with that; not in events"`
+}
+
+// StreamHealth is the short form of the [Answer] about a stream.
+type StreamHealth struct {
+	Verdict Verdict `json:"verdict" doc:"good, fault or no_data"`
+	Place   Place   `json:"place,omitempty" doc:"of a fault"`
 }
 
 // Audience is the viewers of a stream over time.
