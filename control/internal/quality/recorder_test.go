@@ -1,0 +1,240 @@
+package quality
+
+import (
+	"bytes"
+	"context"
+	"fmt"
+	"math"
+	"slices"
+	"strings"
+	"sync"
+	"testing"
+	"time"
+
+	"github.com/moqmesh/moqmesh/internal/controlapi/apitypes"
+	"github.com/moqmesh/moqmesh/internal/evidence"
+)
+
+// testTwoInstances: the parts of a series reach the store through both at once, out of order, and some twice.
+func testTwoInstances(r *rig) {
+	id, other := r.stream("tn_a"), newRig(r.t, r.at)
+	other.scopes = r.scopes
+	r.now = epoch.Add(time.Hour + 30*time.Second) // the minute before has the end of an hour
+	other.now = r.now
+	whole := []evidence.Series{origin(r.now, stall), session(r.now, "anna", loss)}
+	var work sync.WaitGroup
+	for first, instance := range []*rig{r, other} {
+		work.Go(func() {
+			order := []int{10, 8, 6, 4, 2, 0, 6, 3}
+			for _, n := range order {
+				for _, part := range whole {
+					part.Samples = part.Samples[n+first : n+first+1]
+					instance.add(id, part)
+				}
+				if err := instance.Flush(r.t.Context(), r.now); err != nil {
+					r.t.Error(err)
+				}
+			}
+		})
+	}
+	work.Wait()
+	row, err := r.store.Evidence().Viewer(r.t.Context(), id, "anna")
+	r.must(err)
+	if got := seriesOf(row); len(got) != 1 || len(got[0].Samples) != 3 || got[0].Total() != whole[1].Total() {
+		r.t.Errorf("the session is %+v, want the total %+v in three samples", got, whole[1].Total())
+	}
+	answer, err := r.reader.Stream(r.t.Context(), id, r.last(time.Minute))
+	r.must(err)
+	if answer.ImpairedS != 3 || len(answer.Points) != 12 {
+		r.t.Errorf("the stream: %+v", answer)
+	}
+}
+
+func testRoom(r *rig) {
+	r.limits.stream.Players, r.limits.account.Players = 10_000, 15_000
+	first, second, foreign := r.stream("tn_a"), r.stream("tn_a"), r.stream("tn_b")
+	for _, id := range []string{first, second} {
+		for n := range 100 {
+			r.add(id, player(r.now, fmt.Sprint("forged", n), stall))
+		}
+		r.flush()
+	}
+	inFirst, inSecond := r.count(`evidence_viewers WHERE stream = '`+first+`'`), r.count(`evidence_viewers WHERE stream = '`+second+`'`)
+	if inFirst == 0 || inSecond == 0 || inSecond >= inFirst || r.refused[StoreFull] != 200-inFirst-inSecond {
+		r.t.Errorf("%d and %d viewers, and refused %v", inFirst, inSecond, r.refused)
+	}
+	r.add(first, origin(r.now, nil), session(r.now, "anna", nil), player(r.now, "anna", stall))
+	r.add(foreign, player(r.now, "bob", nil))
+	r.flush()
+	anna, err := r.reader.Viewer(r.t.Context(), first, "anna", r.last(time.Hour))
+	r.must(err)
+	bob, err := r.reader.Viewer(r.t.Context(), foreign, "bob", r.last(time.Hour))
+	r.must(err)
+	if anna.Verdict != apitypes.VerdictGood || anna.Viewer.Reports || !bob.Viewer.Reports || r.count(`evidence_hours`) != 1 {
+		r.t.Errorf("players have displaced others: %+v, %+v", anna, bob)
+	}
+}
+
+func testSweep(r *rig) {
+	kept, deleted, ofDeletedAccount := r.stream("tn_a"), r.stream("tn_a"), r.stream("tn_b")
+	for _, id := range []string{kept, deleted, ofDeletedAccount} {
+		r.add(id, origin(r.now, nil))
+		for n := range batchRows + 1 {
+			r.add(id, session(r.now, fmt.Sprint(n), nil))
+		}
+	}
+	r.flush()
+	r.must(r.store.RemoveStream(r.t.Context(), r.now, "tn_a", deleted))
+	r.must(r.store.RemoveAccount(r.t.Context(), r.now, "tn_b"))
+	r.add(deleted, session(r.now, "late", nil))
+	expect := func(when string, hours, viewers int) {
+		r.t.Helper()
+		if h, v, s := r.count(`evidence_hours`), r.count(`evidence_viewers`), r.count(`evidence_sizes`); h != hours || v != viewers || s != 1 {
+			r.t.Errorf("%s: %d hours and %d viewers of %d streams, want %d and %d of one", when, h, v, s, hours, viewers)
+		}
+	}
+	r.wait(Keep - time.Minute)
+	expect("after deleting", 1, batchRows+1)
+	r.wait(2 * time.Minute)
+	returned := session(r.now, "0", nil)
+	returned.ID = "second"
+	r.add(kept, returned)
+	r.wait(time.Hour)
+	expect("after a week", 0, 1)
+}
+
+func testFailingStore(r *rig) {
+	r.backlog = newBacklog(1000)
+	loud, quiet := r.stream("tn_a"), r.stream("tn_b")
+	for n := range 1000 {
+		r.add(loud, player(r.now, fmt.Sprint(n), nil))
+	}
+	waiting := len(r.backlog.updates)
+	if waiting > 250 || r.refused[Backlog] != 1000-waiting {
+		r.t.Errorf("%d wait, and refused %v", waiting, r.refused)
+	}
+	r.add(loud, session(r.now, "anna", loss), origin(r.now, nil))
+	r.add(quiet, player(r.now, "bob", nil))
+	down, cancel := context.WithCancel(r.t.Context())
+	cancel()
+	for range 3 {
+		if r.work(down, r.now) == nil {
+			r.t.Fatal("the store has not failed")
+		}
+	}
+	r.must(r.work(r.t.Context(), r.now))
+	if r.count(`evidence_viewers WHERE subject IN ('anna', 'bob')`) != 2 || r.count(`evidence_hours`) != 1 {
+		r.t.Error("the crowd holds up trouble, streams or other accounts")
+	}
+	r.flush()
+	if got := r.count(`evidence_viewers`); got != waiting+2 {
+		r.t.Errorf("%d viewers, want %d", got, waiting+2)
+	}
+	for _, room := range r.backlog.room {
+		if room.free != 1000 || len(room.used) > 0 {
+			r.t.Errorf("room after saving all: %+v", room)
+		}
+	}
+}
+
+func testMove(to *rig) {
+	from := sqliteRig(to.t)
+	id := from.stream("tn_a")
+	from.add(id, origin(from.now, nil), session(from.now, "änna", loss))
+	from.flush()
+	to.must(to.store.Import(to.t.Context(), from.at))
+	got, err := to.reader.Stream(to.t.Context(), id, from.last(time.Hour))
+	if err != nil || got.Verdict != apitypes.VerdictGood || got.Viewers.Faults[apitypes.PlaceConnection] != 1 {
+		to.t.Errorf("after the move: %+v, %v", got, err)
+	}
+}
+
+func TestBackupsLeaveEvidenceOut(t *testing.T) {
+	from, to := sqliteRig(t), sqliteRig(t)
+	from.add(from.stream("tn_a"), origin(from.now, nil), session(from.now, "anna", nil))
+	from.flush()
+	var backup bytes.Buffer
+	from.must(from.store.Backup(t.Context(), from.now, &backup))
+	if strings.Contains(backup.String(), "anna") {
+		t.Error("the backup names a viewer")
+	}
+	to.must(to.store.Restore(t.Context(), to.now, &backup))
+	if to.count(`streams`) != 1 {
+		t.Error("the stream was not restored")
+	}
+}
+
+func TestViewerIsBounded(t *testing.T) {
+	r := sqliteRig(t)
+	id := r.stream("tn_a")
+	r.add(id, session(r.now, "anna", loss))
+	for n := range 2 * maxRowSeries {
+		r.now = r.now.Add(time.Minute)
+		forged := player(r.now, "anna", nil)
+		forged.ID = fmt.Sprint(n)
+		for i := range forged.Samples {
+			stall(&forged.Samples[i])
+		}
+		r.add(id, forged)
+		r.flush()
+	}
+	row, err := r.store.Evidence().Viewer(t.Context(), id, "anna")
+	r.must(err)
+	players, sampleCount := readable(row.Players, "anna"), 0
+	for _, s := range players {
+		sampleCount += len(s.Samples)
+		if s.Total().StalledMs != 12*3000 {
+			t.Fatalf("merging has changed the total: %+v", s)
+		}
+	}
+	if len(players) != maxRowSeries || sampleCount > maxRowSamples || r.refused[RowFull] != maxRowSeries || row.LastMs != r.now.UnixMilli() {
+		t.Errorf("%d series with %d samples, and refused %v", len(players), sampleCount, r.refused)
+	}
+	if sessions := readable(row.Sessions, "anna"); len(sessions) != 1 || len(sessions[0].Samples) != 3 {
+		t.Errorf("players have changed the session: %+v", sessions)
+	}
+}
+
+func TestChecked(t *testing.T) {
+	now := epoch
+	for name, spoil := range map[string]func(*evidence.Series){
+		"no id":            func(s *evidence.Series) { s.ID = "" },
+		"unknown observer": func(s *evidence.Series) { s.Observer = "cdn" },
+		"no subject":       func(s *evidence.Series) { s.Subject = "" },
+		"zero byte":        func(s *evidence.Series) { s.Subject = "a\x00" },
+		"long subject":     func(s *evidence.Series) { s.Subject = strings.Repeat("a", MaxSubject+1) },
+		"many samples":     func(s *evidence.Series) { s.Samples = slices.Repeat(s.Samples, 6) },
+		"future":           func(s *evidence.Series) { s.Samples = samples(now.Add(time.Hour), 1, time.Second, onScreen, nil) },
+		"expired":          func(s *evidence.Series) { s.Samples = samples(now.Add(-Keep), 1, time.Second, onScreen, nil) },
+		"backwards":        func(s *evidence.Series) { s.Samples = samples(now, 1, -time.Second, onScreen, nil) },
+	} {
+		s := player(now, "anna", nil)
+		spoil(&s)
+		if _, ok := checked(now, s); ok {
+			t.Errorf("%s: accepted", name)
+		}
+	}
+	got, _ := checked(now, player(now, "anna", func(s *evidence.Sample) {
+		s.Bytes, s.Stalls, s.Busy, s.Error = math.MaxInt64, -1, 7, "\xff"+strings.Repeat("ä", 1000)
+	}))
+	if s := got.Samples[6]; s.Bytes != maxFigure || s.Stalls != 0 || s.Busy != 1 || s.Error != strings.Repeat("ä", evidence.MaxName/2) {
+		t.Errorf("got %+v", s)
+	}
+}
+
+func TestDelayedReportDoesNotMoveTheClock(t *testing.T) {
+	var clocks Clocks
+	for _, tc := range []struct {
+		arrived, sent, want time.Duration
+	}{
+		{0, -time.Hour, time.Hour},
+		{25 * time.Second, 5*time.Second - time.Hour, time.Hour},
+		{35 * time.Second, 30*time.Second - time.Hour, time.Hour},
+		{40 * time.Second, 40 * time.Second, 0},                               // its clock was set forward
+		{200 * time.Second, 200*time.Second - 2*time.Minute, 2 * time.Minute}, // and back
+	} {
+		if got := clocks.BehindMs(epoch.Add(tc.arrived), "a", epoch.Add(tc.sent).UnixMilli()); got != tc.want.Milliseconds() {
+			t.Errorf("at %v: %d ms behind, want %v", tc.arrived, got, tc.want)
+		}
+	}
+}
