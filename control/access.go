@@ -18,6 +18,7 @@ import (
 
 	"github.com/moqmesh/moqmesh/control/internal/access"
 	"github.com/moqmesh/moqmesh/control/internal/agentdocs"
+	"github.com/moqmesh/moqmesh/control/internal/cmcd"
 	"github.com/moqmesh/moqmesh/control/internal/limits"
 	"github.com/moqmesh/moqmesh/control/internal/services"
 	"github.com/moqmesh/moqmesh/control/internal/store"
@@ -36,6 +37,7 @@ const (
 	probes      credential = "probe"    // none, and no rate limit
 	everybody   credential = ""         // none, within the rate limit of the address
 	viewerToken credential = "viewer"   // a viewer's token signed by this API, within the same limit
+	playerToken credential = "player"   // the same, or none for a public stream; see [gate.reporter]
 	accountKey  credential = "account"  // ak_…
 	streamKey   credential = "stream"   // sk_…
 	operatorKey credential = "operator" // ok_…
@@ -56,7 +58,8 @@ type caller struct {
 	tokenID  string        // of a viewer's token
 	claims   token.Claims
 	viewer   selection.Viewer
-	address  netip.Addr // of a viewer
+	address  netip.Addr  // of a viewer
+	player   cmcd.Sender // of reports; the other fields are empty then
 }
 
 // anonymous reports whether the caller is neither an account nor an operator.
@@ -92,6 +95,7 @@ type gate struct {
 	log       *slog.Logger
 
 	limiter      *access.AddressLimiter // calls without a key
+	reports      *access.AddressLimiter // of players
 	wrongKeys    *access.AddressLimiter
 	limitedCalls prometheus.Counter
 	refused      *throttle.Lines // refused credentials, by address
@@ -156,6 +160,8 @@ func (s gate) identify(r *http.Request, called call) (c caller, err error) {
 		ok = true
 	case viewerToken:
 		return s.tokenHolder(key, called.publishers)
+	case playerToken:
+		return s.reporter(r)
 	case accountKey:
 		return s.account(r.Context(), key)
 	case streamKey:

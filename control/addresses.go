@@ -2,6 +2,7 @@ package control
 
 import (
 	"cmp"
+	"strings"
 	"time"
 
 	"github.com/moqmesh/moqmesh/control/internal/services"
@@ -36,6 +37,14 @@ func (b addressBook) fill(out *Stream, v store.Stream, d services.Directory) {
 	path, credential := token.Join(v.Scope, v.Namespace), hlsCredential(v, apitypes.TokenPlaceholder)
 	out.Ingest, out.HLS, out.Thumbnail = d.Ingest(apitypes.KeyPlaceholder), d.HLS(path, credential), d.Thumbnail(path, credential)
 	out.Watch = b.watchPage(v.ID, "")
+	if b.publicURL != "" {
+		out.Reports = b.reports(v.ID, credential)
+	}
+}
+
+// reports returns where a stream's players report, with a token unless that is "". It is only a path if public_url is not set.
+func (b addressBook) reports(stream, signed string) string {
+	return strings.TrimRight(b.publicURL, "/") + reportsPath(stream, signed)
 }
 
 // watchPage returns the address of a stream's watch page, with a token unless that is ""; "" = public_url is not set.

@@ -13,6 +13,7 @@ import (
 	"github.com/danielgtaylor/huma/v2/adapters/humago"
 
 	"github.com/moqmesh/moqmesh/control/heartbeat"
+	"github.com/moqmesh/moqmesh/control/internal/cmcd"
 	"github.com/moqmesh/moqmesh/control/internal/store"
 	"github.com/moqmesh/moqmesh/internal/controlapi/apitypes"
 )
@@ -140,6 +141,8 @@ func (s *Server) register(api huma.API) {
 	add(s, api, call{method: "DELETE", path: "/v1/tokens/{id}", who: ownerKey, role: Operate, name: "kick", summary: "Close a token, end its sessions on all relays, and end its seat"}, tokens.kick)
 	add(s, api, call{method: "DELETE", path: "/v1/streams/{id}/viewers", who: accountCall, role: Operate, name: "kick-viewers", tag: "tokens", summary: "Close the tokens of all viewers of a stream, and end their sessions and seats"}, tokens.kickViewers)
 	add(s, api, call{method: "POST", path: "/v1/measurements", who: viewerToken, name: "measure", summary: "Report measured latencies of relays, or stalls"}, s.players.measure)
+	add(s, api, call{method: "POST", path: reportsPath("{id}", ""), who: playerToken, name: "add-reports", summary: "Report what a player shows, in the event mode of CMCD version 2 (CTA-5004-B)",
+		body: cmcd.MaxBody, refused: reportsRefused}, s.players.addReports)
 
 	add(s, api, call{method: "POST", path: "/v1/fleet/heartbeat", who: meterKey, members: true, name: "heartbeat", summary: "Report the state of a relay and get orders for it",
 		body: heartbeat.MaxBody, sent: reflect.TypeFor[heartbeat.Beat]()}, agents.heartbeat)
@@ -199,6 +202,8 @@ func add[I, O any](s *Server, api huma.API, c call, handle func(context.Context,
 	}
 	switch c.who {
 	case everybody, probes:
+	case playerToken:
+		op.Security = []map[string][]string{{string(viewerToken): {}}, {}}
 	case accountCall:
 		op.Security = []map[string][]string{{string(accountKey): {}}, {string(operatorKey): {}}}
 	default:
@@ -333,7 +338,7 @@ func (p *plain) WriteHeader(status int) {
 
 func (p *plain) Write(b []byte) (int, error) { return len(b), nil }
 
-// browsers allows pages of any origin to make the viewers' calls. Their credential is in a header, never in a cookie.
+// browsers allows pages of any origin to make the viewers' calls. Their credential is never in a cookie.
 func browsers(next http.Handler) http.Handler {
 	return http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
 		if !forPages(r.URL.Path) {
@@ -356,5 +361,5 @@ func browsers(next http.Handler) http.Handler {
 
 func forPages(path string) bool {
 	return path == "/v1/tokens/refresh" || path == "/v1/measurements" ||
-		strings.HasPrefix(path, "/v1/play/") && strings.HasSuffix(path, "/admit")
+		strings.HasPrefix(path, "/v1/play/") && (strings.HasSuffix(path, "/admit") || strings.HasSuffix(path, "/reports"))
 }

@@ -65,6 +65,7 @@ func TestAccess(t *testing.T) {
 		{"GET", "/v1/tokens", []string{"account", "operator"}},
 		{"DELETE", "/v1/tokens/x", []string{"account", "operator"}},
 		{"POST", "/v1/measurements", []string{"viewer"}},
+		{"POST", "/v1/play/" + stream + "/reports", []string{"viewer"}},
 		{"POST", "/v1/fleet/heartbeat", []string{"meter"}},
 		{"POST", "/v1/fleet/evidence", []string{"meter"}},
 		{"POST", "/v1/fleet/scope-file", []string{"meter"}},
@@ -262,6 +263,7 @@ func TestOpenAPI(t *testing.T) {
 		"POST /v1/members/check-in",
 		"POST /v1/members/tickets",
 		"POST /v1/play/{id}/admit",
+		"POST /v1/play/{id}/reports",
 		"POST /v1/recordings/{id}/clip",
 		"POST /v1/streams",
 		"POST /v1/streams/{id}/events",
@@ -304,7 +306,7 @@ func TestOpenAPI(t *testing.T) {
 func TestPagesOfAnyOriginMayMakeTheCallsOfViewers(t *testing.T) {
 	i := start(t, settings(t))
 	for path, allowed := range map[string]bool{
-		"/v1/play/st_x/admit": true, "/v1/tokens/refresh": true, "/v1/measurements": true,
+		"/v1/play/st_x/admit": true, "/v1/play/st_x/reports": true, "/v1/tokens/refresh": true, "/v1/measurements": true,
 		"/v1/tokens/viewer": false, "/v1/accounts": false,
 	} {
 		a := i.call("OPTIONS", path, "", "", "Origin", "https://page.example", "Access-Control-Request-Method", "POST", "Access-Control-Request-Headers", "authorization")

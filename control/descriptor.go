@@ -31,6 +31,7 @@ type Descriptor struct {
 	Degraded        bool              `json:"degraded,omitempty" doc:"no relay is known to work"`
 	Thumbnail       string            `json:"thumbnail,omitempty" doc:"URL of a recent JPEG of the stream while it is live, for a poster; absent = the stream gets no HLS, or the fleet lacks an HLS server or a transcoder"`
 	Watch           string            `json:"watch,omitempty" doc:"link to the watch page with this token; only from POST /v1/tokens/viewer, and if public_url is set"`
+	Reports         string            `json:"reports,omitempty" doc:"URL to which a player posts CMCD version 2, with the token; only its path if the API has no public_url"`
 
 	Steering *selection.Steering `json:"steering,omitempty" doc:"prefer earlier relays that are nearly as fast; absent = take the first that answers"`
 }
@@ -148,7 +149,7 @@ func (s viewerAPI) describe(at selection.Viewer, t store.Token, v store.Stream, 
 	return &seated{Status: http.StatusOK, Body: Descriptor{
 		Stream: v.ID, Broadcast: v.Namespace, Token: signed, TokenID: t.ID, ExpiresAt: t.Expires.Unix(), EndsAt: unixOrZero(tokenid.End(t.ID)),
 		Relays: offer.In(v.Scope), Ahead: offer.Ahead, RelayCertSHA256: s.pins.Of(offer.Relays...), Degraded: offer.Degraded, Steering: offer.Steering,
-		Thumbnail: s.addresses.poster(v, t.ID, signed), Watch: watch,
+		Thumbnail: s.addresses.poster(v, t.ID, signed), Watch: watch, Reports: s.addresses.reports(v.ID, signed),
 	}}, nil
 }
 

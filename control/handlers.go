@@ -73,6 +73,7 @@ func (s *Server) wire(proxies forwarded.Proxies, guard webhook.Guard) {
 		store: s.store, docs: s.docs, limits: s.limits, operators: &s.operators, meters: &s.meters, proxies: proxies,
 		locator: locator, services: registry, explain: s.explain, log: s.log, limitedCalls: s.metrics.limited,
 		limiter:   access.NewAddressLimiter(s.cfg.CallsPerAddress),
+		reports:   access.NewAddressLimiter(s.cfg.CallsPerAddress),
 		wrongKeys: access.NewAddressLimiter(s.cfg.WrongKeysPerAddress),
 		refused:   &throttle.Lines{Every: time.Minute, Keys: 100},
 	}
@@ -96,7 +97,8 @@ func (s *Server) wire(proxies forwarded.Proxies, guard webhook.Guard) {
 	s.viewers = viewerAPI{
 		s.store, s.docs, s.tracker, s.limits, &s.pins, signer, locator, new(renewals), addresses, s.cfg.TokenTTL, s.warn,
 	}
-	s.players = playbackAPI{s.tracker, reports}
+	s.players = playbackAPI{tracker: s.tracker, playback: reports, limited: s.metrics.limited}
+	s.players.collectInto(s.recorder, s.cfg.CallsPerAddress)
 	s.agents = agentAPI{
 		s.docs, s.tracker, &s.pins, enforcers, new(agentdocs.Handouts), agents, reports, s.planning, s.raise, s.warn,
 	}

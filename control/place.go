@@ -75,12 +75,12 @@ func (s playbackAPI) measure(ctx context.Context, in *measurement) (*struct{}, e
 			first := min(t.FirstFrameMs, maxFirstFrameMs) // a time.Duration holds at most 292 years
 			took := time.Duration(first * float64(time.Millisecond))
 			s.tracker.Report(c.viewer, t.ID, c.tokenID, took)
-			s.notePlayback(c, playback.Report{Node: t.ID, FirstFrame: took})
+			s.noteMeasured(c, playback.Report{Node: t.ID, FirstFrame: took})
 			break // a player uses one relay; reports about others would take up room
 		}
 	}
 	if p := in.Body.Period; p != nil {
-		s.notePlayback(c, playback.Report{
+		s.noteMeasured(c, playback.Report{
 			Node: p.ID, Watched: time.Duration(p.WatchedMs) * time.Millisecond, Stalls: p.Stalls, Stalled: time.Duration(p.StalledMs) * time.Millisecond,
 		})
 	}

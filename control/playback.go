@@ -6,6 +6,9 @@ import (
 	"slices"
 	"time"
 
+	"github.com/prometheus/client_golang/prometheus"
+
+	"github.com/moqmesh/moqmesh/control/internal/cmcd"
 	"github.com/moqmesh/moqmesh/control/internal/playback"
 	"github.com/moqmesh/moqmesh/control/internal/store"
 	"github.com/moqmesh/moqmesh/control/internal/tracker"
@@ -14,8 +17,10 @@ import (
 
 // playbackAPI has the handlers for what players measure.
 type playbackAPI struct {
-	tracker  *tracker.Tracker
-	playback *playback.Reports
+	tracker   *tracker.Tracker
+	playback  *playback.Reports
+	collector *cmcd.Collector
+	limited   prometheus.Counter
 }
 
 // watchedPeriod is what a player says about the time since its last such report. APIs of earlier releases refuse the
@@ -27,16 +32,24 @@ type watchedPeriod struct {
 	StalledMs int64  `json:"stalled_ms" minimum:"0" maximum:"86400000" doc:"for how long in all"`
 }
 
+// noteMeasured adds what a viewer has measured of arriving frames to the figures, unless its player reports what it shows.
+func (s playbackAPI) noteMeasured(c caller, v playback.Report) {
+	from := cmcd.Sender{Scope: c.scope, Stream: store.StreamOfToken(c.tokenID), Token: c.tokenID, Subject: c.claims.Subject, Address: c.address}
+	if !s.collector.Follows(from.Stream, from.Subject) {
+		s.notePlayback(from, v)
+	}
+}
+
 // notePlayback adds a viewer's report about a relay to the figures of its region.
-func (s playbackAPI) notePlayback(c caller, v playback.Report) {
+func (s playbackAPI) notePlayback(from cmcd.Sender, v playback.Report) {
 	if s.tracker.File() == nil {
 		return
 	}
 	if v.Region = s.tracker.Fleet().RegionOf(v.Node); v.Region == "" {
 		return
 	}
-	v.Scope, v.Token, v.Address = c.scope, c.tokenID, c.address
-	v.Seat = store.StreamOfToken(c.tokenID) + " " + cmp.Or(c.claims.Subject, c.tokenID)
+	v.Scope, v.Token, v.Address = from.Scope, from.Token, from.Address
+	v.Seat = from.Stream + " " + cmp.Or(from.Subject, from.Token)
 	s.playback.Add(time.Now(), v, func() bool { return slices.Contains(s.tracker.Places(v.Token), v.Node) })
 }
 

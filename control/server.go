@@ -173,7 +173,7 @@ func (s *Server) Run(ctx context.Context) error {
 	lead, leave := context.WithCancel(context.WithoutCancel(ctx)) // outlives ctx until delivered alerts are saved
 	background := []func(context.Context) error{
 		s.operators.Run, s.meters.Run, s.watchFleet, s.alerts.FollowAcks, s.watchStore, s.sweep, s.prober().Run,
-		s.usage.writer.Run, s.usage.settle, s.limits.WatchTraffic, s.limits.Notifier(s.watch).Run,
+		s.usage.writer.Run, s.usage.settle, s.limits.WatchTraffic, s.limits.Notifier(s.watch).Run, s.players.followPlayers,
 		s.streamWatcher.run, s.rewinders.run, s.sendEvents, s.boundaries.run, s.services.run, s.watchConditions, s.timedEvents.publisher.Run,
 		s.recorder.Run,
 		func(ctx context.Context) error { defer leave(); return s.alerts.Run(ctx) },

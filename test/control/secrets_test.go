@@ -62,7 +62,7 @@ func TestSecretsStaySecret(t *testing.T) {
 	secrets["viewer's token"] = jwt[strings.LastIndex(jwt, ".")+1:]
 
 	for _, key := range []string{"", testfleet.MeterKey, testfleet.OperatorKey, account, jwt, account + "x"} {
-		for _, path := range []string{"/v1/accounts", "/v1/streams", "/v1/tokens/viewer", "/v1/tokens/publisher", "/v1/tokens/refresh?jwt=" + jwt, "/v1/fleet/heartbeat", "/v1/usage", "/v1/measurements", "/none"} {
+		for _, path := range []string{"/v1/accounts", "/v1/streams", "/v1/tokens/viewer", "/v1/tokens/publisher", "/v1/tokens/refresh?jwt=" + jwt, "/v1/fleet/heartbeat", "/v1/usage", "/v1/measurements", "/v1/play/" + stream + "/reports?jwt=" + jwt, "/none"} {
 			look("POST", path, key, `{"unknown":"`+account+`","namespace":"`+testfleet.MeterKey+`"`)
 			look("POST", path, key, `{"unknown":"`+account+`","subject":5,"seats":"`+testfleet.OperatorKey+`"}`)
 		}

@@ -57,6 +57,7 @@ type Stream struct {
 	Ingest    IngestAddresses `json:"ingest,omitzero" required:"false" doc:"where encoders send it; absent = the fleet has no ingest with an address"`
 	HLS       string          `json:"hls,omitempty" doc:"its playlist; TOKEN in it stands for a viewer's token"`
 	Thumbnail string          `json:"thumbnail,omitempty" doc:"a recent JPEG of it while it is live, with the same tokens as hls; it needs a transcoder"`
+	Reports   string          `json:"reports,omitempty" doc:"where hls.js, Shaka Player and others post CMCD version 2, with the same tokens as hls"`
 	Watch     string          `json:"watch,omitempty" doc:"a page that plays it; unless it is public, append #token= and a viewer's token"`
 	Key       string          `json:"key,omitempty" doc:"sk_…; only in the answer to with_key, and it cannot be shown again"`
 	KeyID     string          `json:"key_id,omitempty" doc:"key_…, the id of that key"`
