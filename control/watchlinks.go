@@ -8,7 +8,7 @@ import (
 	"github.com/moqmesh/moqmesh/internal/controlapi/apitypes"
 )
 
-var errNoSeatForLink = problem(http.StatusConflict, "all seats of this stream are taken, and a link needs one")
+var errNoSeatForLink = problem(http.StatusConflict, apitypes.NoSeatForLink)
 
 // watchLink takes a seat and returns the address of the watch page with its token, which is only a path if public_url is not set.
 // subject may be "". The audit trail knows the change as the call viewer-token.

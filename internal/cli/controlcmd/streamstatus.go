@@ -9,11 +9,12 @@ import (
 
 	"github.com/moqmesh/moqmesh/internal/cli"
 	"github.com/moqmesh/moqmesh/internal/controlapi"
+	"github.com/moqmesh/moqmesh/internal/controlapi/apitypes"
 	"github.com/moqmesh/moqmesh/internal/text"
 )
 
 func streamStatusMain(ctx context.Context, args []string, std cli.Streams) int {
-	c := newStreamCall("status", "STREAM", "Shows whether a stream is live and since when, its viewers, and the encoder's bitrate.\n")
+	c := newStreamCall("status", "STREAM", "Shows whether a stream is live and since when, its viewers, its health, and what\nthe encoder sends.\n")
 	c.withJSON()
 	return c.one(ctx, args, std, 1, func(stream controlapi.StreamResource, _ []string) error {
 		v, doc, err := stream.Status(ctx)
@@ -36,7 +37,12 @@ func streamStatusMain(ctx context.Context, args []string, std cli.Streams) int {
 		if v.Encoder != "" {
 			lines += "encoder  " + text.Printable(v.Encoder) + "\n"
 		}
-		_, err = io.WriteString(std.Out, lines)
+		var more labelled
+		if v.Health.Verdict != apitypes.VerdictNoData {
+			more.line("health", verdictText(v.Health.Verdict, v.Health.Place))
+		}
+		more.format(v.Format)
+		_, err = io.WriteString(std.Out, lines+more.String())
 		return err
 	})
 }

@@ -12,6 +12,9 @@ const (
 	MaxLinkLife = 7 * 24 * time.Hour
 )
 
+// NoSeatForLink says why a link cannot be made when the answer was to wait.
+const NoSeatForLink = "all seats of this stream are taken, and a link needs one"
+
 // LinkTerms returns ttl_s and ends_at for the token of a watch link. The token lasts as long as the link and cannot be renewed
 // beyond it, so the link can be opened at any time until it ends.
 func LinkTerms(now time.Time, valid time.Duration) (ttlS, endsAt int64, err error) {
