@@ -181,6 +181,8 @@ func TestEvidence(t *testing.T) {
 		{"rtmp", "slow", "0.7", nil, encoder, false},
 		{"rtmps", "slow", "0.7", nil, encoder, false},
 		{"srt", "slow", "0.7", nil, encoder, false},
+		{"rtmp", "skips", "1", nil, encoder, false},
+		{"srt", "skips", "1", nil, encoder, false},
 		{"rtmp", "narrow", "1", narrow, uplink, true},
 		{"rtmps", "narrow", "1", narrow, uplink, true},
 		{"srt", "narrow", "1", narrow, uplink, false},
@@ -211,10 +213,16 @@ func TestEvidence(t *testing.T) {
 				testtool.LongOnly(t)
 			}
 			s, addr := &show{t: t, args: []string{"-i", clip, "-c", "copy", "-f"}}, addrOf(t, log, c.protocol)
+			if c.name == "skips" { // the fourth and fifth second
+				s.args = slices.Insert(s.args, 2, "-bsf:v", `noise=drop=between(n\,75\,124)`)
+			}
 			if c.protocol == "srt" {
 				s.args = append(s.args, "mpegts", "srt://"+s.overUDP(addr)+"?streamid="+name)
 			} else {
-				s.args = append(s.args, "flv", c.protocol+"://"+s.overTCP(addr)+"/live/"+name)
+				if c.want == uplink {
+					addr = s.overTCP(addr)
+				}
+				s.args = append(s.args, "flv", c.protocol+"://"+addr+"/live/"+name)
 			}
 			s.start(c.readRate)
 			if c.fault != nil {
@@ -250,7 +258,7 @@ func expectFormat(t *testing.T, s evidence.Series, protocol string) {
 	}
 	video, audio := e.Tracks[0], e.Tracks[1]
 	got := fmt.Sprint(e.Protocol, " ", video.Codec[:4], " ", video.Width, video.Height, " ", audio.Codec, " ", audio.SampleRate)
-	if want := protocol + " avc1 320 180 mp4a.40.2 44100"; got != want || video.FrameRate == 0 || total.LostPackets == 0 && video.FrameRate != 25 {
+	if want := protocol + " avc1 320 180 mp4a.40.2 44100"; got != want || video.FrameRate == 0 || total.StalledMs == 0 && video.FrameRate != 25 {
 		t.Errorf("the encoder is %s at %v frames a second, want %s at 25", got, video.FrameRate, want)
 	}
 	if !s.SeesNetwork || total.Frames == 0 || total.Bytes == 0 || total.Packets == 0 || total.MinRTTMs == 0 {

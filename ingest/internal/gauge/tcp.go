@@ -21,12 +21,13 @@ const (
 	longestStep = evidence.JitterBuffer / 3
 )
 
-// TCP is the connection of an encoder, and its [Link]. It has two signs that the network holds the media up:
+// TCP is the connection of an encoder, and its [Link]. It has three signs that the network holds the media up:
 //
 //   - The sender's host does not answer keep-alive probes. It does answer them while the encoder is merely stopped or slow. The
 //     probes carry no data, so unlike the pings of RTMP they ask nothing of the encoder.
 //   - The data keeps ending in the middle of a message. Encoders write whole messages, so the rest is in a queue on the way. That
 //     also shows through a proxy.
+//   - Segments arrive out of order, or their round trip grows.
 type TCP struct {
 	net.Conn
 	reader io.Reader
@@ -39,20 +40,8 @@ type TCP struct {
 	readAt atomic.Int64 // when the last read returned, in Unix nanoseconds
 
 	// Reception uses these.
-	probing    bool
-	before     tcpInfo
-	polledAt   time.Time
-	probedAt   time.Time // when the probes that are unanswered were first seen
-	lostPieces float64   // the part of a packet that the estimate of losses has left over
-}
-
-// tcpInfo is what the kernel knows about a connection. The counters wrap around.
-type tcpInfo struct {
-	segments, outOfOrder uint32 // received
-	bytesAcked           uint64 // of those that we have sent
-	unansweredProbes     int
-	rtt, minRTT          time.Duration
-	silence              time.Duration // since the last data
+	probing bool
+	kernel  tcpGauge
 }
 
 // NewTCP wraps a connection before its first read.
@@ -84,26 +73,10 @@ func (c *TCP) Read(p []byte) (int, error) {
 // Reception implements [Link].
 func (c *TCP) Reception(now time.Time) (r Reception) {
 	r.HoldsUp = c.behind.Load() && now.Sub(time.Unix(0, c.readAt.Load())) < probeInterval
-	info, ok := c.info()
-	if !ok {
-		return r
-	}
-	before, elapsed := c.before, now.Sub(c.polledAt)
-	c.before, c.polledAt = info, now
-	if info.unansweredProbes == 0 || before.unansweredProbes == 0 {
-		c.probedAt = now
-	}
-	unanswered := now.Sub(c.probedAt) > 2*info.minRTT+PollInterval/2
-	r.SeesNetwork, r.HoldsUp = true, r.HoldsUp || unanswered
-	r.Answers = !unanswered && info.silence > 2*probeInterval
-
-	received := info.segments - before.segments
-	r.LostPackets = c.estimateLoss(info.outOfOrder-before.outOfOrder, received, info.minRTT.Seconds()/elapsed.Seconds())
-	r.Packets = int64(received) + r.LostPackets
-	r.MinRTTMs = evidence.RoundUp(info.minRTT)
-	// The kernel measures the round trip only with data that we send, which is rare. An old value says nothing about now.
-	if info.bytesAcked != before.bytesAcked {
-		r.RTTMs = evidence.RoundUp(info.rtt)
+	if info, ok := c.info(); ok {
+		seen := c.kernel.next(now, info)
+		seen.HoldsUp = seen.HoldsUp || r.HoldsUp
+		return seen
 	}
 	return r
 }
@@ -117,20 +90,7 @@ func (c *TCP) info() (info tcpInfo, ok bool) {
 	if info, ok = readTCPInfo(conn); ok && !c.probing {
 		probes := net.KeepAliveConfig{Enable: true, Idle: probeInterval, Interval: probeInterval, Count: maxProbes}
 		c.probing = conn.SetKeepAliveConfig(probes) == nil
-		c.before = info
+		c.kernel.before = info
 	}
 	return info, ok && c.probing
-}
-
-// estimateLoss turns segments that came out of order into lost ones, which a receiver does not count. All segments behind a lost
-// one are out of order until it has been sent again, which takes a round trip. share is that round trip's share of the time in
-// which they were received.
-func (c *TCP) estimateLoss(outOfOrder, received uint32, share float64) int64 {
-	if outOfOrder == 0 {
-		return 0
-	}
-	c.lostPieces += float64(outOfOrder) / max(1, float64(received)*share)
-	lost := int64(c.lostPieces)
-	c.lostPieces -= float64(lost)
-	return lost
 }
