@@ -35,6 +35,12 @@ var cases = []struct {
 		freeze(s.ingest, s.origin, s.edge, s.player)
 		s.ingest.Samples = s.ingest.Samples[:faulty+1]
 	}, "unknown ingest-7", "unknown ingest-7"},
+	{"an encoder that is killed, for which viewers wait", func(s *scene) {
+		freeze(s.origin, s.edge, s.player)
+		at(s.ingest).Switch = evidence.Closed
+		at(s.ingest).To -= 1000
+		s.ingest.Samples, s.ingest.Ended = s.ingest.Samples[:faulty+1], true
+	}, "encoder ingest-7", "encoder ingest-7"},
 	{"an encoder behind a proxy", func(s *scene) {
 		freeze(s.ingest, s.origin, s.edge, s.player)
 		s.ingest.SeesNetwork = false

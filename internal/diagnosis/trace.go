@@ -19,11 +19,29 @@ func (p *Path) trace(now time.Time, at stall) cause {
 			return blameSource(at)
 		}
 		if !explains(up.signs.StalledMs, sample.StalledMs) {
+			if ingest := abandoned(candidates, spanOf(sample)); ingest != nil {
+				return cause{reason: lateEncoder, at: ingest}
+			}
 			return blameHop(at, up, adjacent)
 		}
 		at = up.worst
 	}
 	return cause{reason: unexplained, at: at.series}
+}
+
+// abandoned returns the last ingest in a span if its encoder has closed the connection then, without ending the show, and has not
+// returned. The ingest has no stall, but relays wait with it for that encoder.
+func abandoned(candidates []*evidence.Series, in span) (ingest *evidence.Series) {
+	var last evidence.Sample
+	for _, s := range candidates {
+		if final := s.Samples[len(s.Samples)-1]; len(during(s, in.widened())) > 0 && final.To > last.To {
+			ingest, last = s, final
+		}
+	}
+	if last.Switch != evidence.Closed || last.To > in.to || ingest.Observer != evidence.Ingest || !ingest.Ended {
+		return nil
+	}
+	return ingest
 }
 
 // upstreamOf returns the series from whose observers a sample's media came. adjacent is false if there may be relays in between.
