@@ -13,7 +13,9 @@ import (
 	"github.com/moqmesh/moqmesh/hls/internal/message"
 	"github.com/moqmesh/moqmesh/internal/controlapi/apitypes"
 	"github.com/moqmesh/moqmesh/internal/controlapi/tokenid"
+	"github.com/moqmesh/moqmesh/internal/evidence"
 	"github.com/moqmesh/moqmesh/internal/forwarded"
+	"github.com/moqmesh/moqmesh/internal/observe"
 	"github.com/moqmesh/moqmesh/internal/service/apilink"
 	"github.com/moqmesh/moqmesh/internal/service/expiry"
 	"github.com/moqmesh/moqmesh/internal/service/httpgate"
@@ -28,6 +30,7 @@ func (s *Service) asService(credentials func() []expiry.Credential) apilink.Serv
 	return apilink.Service{
 		Kind: apitypes.HLSService, API: s.cfg.API, ScopeFile: s.cfg.Auth.ScopeFile, SessionLog: s.cfg.SessionLog.File,
 		Ready: s.readiness, Describe: s.describe, Conditions: check.Report, Apply: s.apply, Sent: s.gate.Sent, Log: s.host.Log,
+		Observe: func() apilink.Observer { return observe.WatchBroadcasts(s.host.Origin, evidence.HLS) },
 	}
 }
 

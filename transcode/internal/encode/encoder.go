@@ -42,6 +42,8 @@ type Encoder struct {
 	Skipped func()
 	// Measured is called with the memory of the running ffmpeg in bytes, several times a second, from any goroutine.
 	Measured func(bytes int64)
+	// Worked is called likewise, but only during Run; nil = nobody is told.
+	Worked func(Effort)
 
 	// Format describes the rendition, without a name.
 	Format container.Track
@@ -65,7 +67,11 @@ func (e *Encoder) Run(ctx context.Context, w *moq.TrackWriter) error {
 }
 
 func (e *Encoder) runOnce(ctx context.Context, w *moq.TrackWriter) error {
-	in, err := openSource(e.Broadcast, e.From, e.floor, e.Skipped)
+	effort := new(effortMeter)
+	in, err := openSource(e.Broadcast, e.From, e.floor, func() {
+		effort.skipped(time.Now())
+		e.Skipped()
+	})
 	if err != nil {
 		return errors.Join(ErrSource, err)
 	}
@@ -73,7 +79,7 @@ func (e *Encoder) runOnce(ctx context.Context, w *moq.TrackWriter) error {
 	out := groupWriter{Encoder: e, track: w}
 	defer out.endGroup()
 	var lost error
-	err = e.transcode(ctx, func(ctx context.Context) (Sample, error) {
+	err = e.transcode(ctx, effort, func(ctx context.Context) (Sample, error) {
 		s, err := in.next(ctx)
 		if ctx.Err() == nil {
 			lost = err

@@ -56,7 +56,7 @@ func (e *Encoder) Prepare(ctx context.Context) error {
 	e.input.Width, e.input.Height = init.Size()
 	e.Output.Deinterlace = interlaced(init.EntryBox("avcC"))
 	described, given := errors.New("described"), false
-	err = e.transcode(ctx, func(context.Context) (Sample, error) {
+	err = e.transcode(ctx, nil, func(context.Context) (Sample, error) {
 		if given {
 			return Sample{}, io.EOF
 		}

@@ -25,6 +25,7 @@ const (
 // pipe passes samples through one ffmpeg.
 type pipe struct {
 	process *ffmpeg.Process
+	effort  *effortMeter
 
 	mu     sync.Mutex // guards what follows
 	stamps stamper
@@ -36,7 +37,8 @@ type pipe struct {
 }
 
 // transcode passes the samples of read through a new ffmpeg to emit, until one of them fails. It returns the first error.
-func (e *Encoder) transcode(ctx context.Context, read func(context.Context) (Sample, error), emit func(s Sample, config []byte) error) error {
+// effort can be nil.
+func (e *Encoder) transcode(ctx context.Context, effort *effortMeter, read func(context.Context) (Sample, error), emit func(s Sample, config []byte) error) error {
 	ctx, fail := context.WithCancelCause(ctx)
 	defer fail(nil)
 	process, err := e.Program.Start(ctx, e.input, e.Output)
@@ -44,7 +46,7 @@ func (e *Encoder) transcode(ctx context.Context, read func(context.Context) (Sam
 		return err
 	}
 	defer process.Close()
-	p := &pipe{process: process, stamps: e.newStamper(), stuck: time.AfterFunc(stuckAfter, func() { fail(errNoMedia) })}
+	p := &pipe{process: process, effort: effort, stamps: e.newStamper(), stuck: time.AfterFunc(stuckAfter, func() { fail(errNoMedia) })}
 	p.stuck.Stop()
 	defer p.stuck.Stop()
 	var measuring sync.WaitGroup
@@ -52,6 +54,9 @@ func (e *Encoder) transcode(ctx context.Context, read func(context.Context) (Sam
 	measuring.Go(func() {
 		for range timing.Ticks(ctx, measurePeriod) {
 			e.Measured(process.Memory())
+			if effort != nil && e.Worked != nil {
+				e.Worked(effort.take(process.CPU()))
+			}
 		}
 	})
 	fed := make(chan error, 1)
@@ -71,7 +76,9 @@ func (p *pipe) update(change func()) {
 	defer p.mu.Unlock()
 	change()
 	owed := p.owes
-	switch p.owes = p.busy || p.held > maxHeldBack; {
+	p.owes = p.busy || p.held > maxHeldBack
+	p.effort.owes(time.Now(), p.owes)
+	switch {
 	case !p.owes:
 		p.stuck.Stop()
 	case !owed && p.begun:
@@ -86,10 +93,12 @@ func (p *pipe) feed(ctx context.Context, read func(context.Context) (Sample, err
 	defer p.process.CloseInput()
 	defer p.update(func() { p.busy = true })
 	for {
+		asked := time.Now()
 		s, err := read(ctx)
 		if err != nil {
 			return err
 		}
+		got := time.Now()
 		var ms int64
 		p.update(func() {
 			ms, err = p.stamps.in(s)
@@ -103,6 +112,7 @@ func (p *pipe) feed(ctx context.Context, read func(context.Context) (Sample, err
 		if p.process.Write(ffmpeg.Packet{Time: ms, Key: s.Key, Data: s.Payload}) != nil {
 			return nil
 		}
+		p.effort.fed(got.Sub(asked), time.Since(got))
 		p.update(func() { p.busy = false })
 	}
 }
@@ -115,6 +125,7 @@ func (p *pipe) drain(emit func(s Sample, config []byte) error) error {
 		} else if err != nil {
 			return err
 		}
+		p.effort.emitted(time.Now())
 		var s Sample
 		var ok bool
 		p.update(func() {

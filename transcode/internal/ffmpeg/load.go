@@ -1,5 +1,11 @@
 package ffmpeg
 
+import (
+	"time"
+
+	"github.com/moqmesh/moqmesh/internal/proc"
+)
+
 // toneMapCost is how many pixels could be decoded and encoded in the time that it takes to tone-map one.
 const toneMapCost = 4
 
@@ -11,4 +17,10 @@ func PixelRate(sourcePixels int, frameRate float64, out Output) int64 {
 		outputPixels *= 1 + toneMapCost
 	}
 	return int64(frameRate * float64(sourcePixels+outputPixels))
+}
+
+// CPU returns the CPU time that the process has used, or 0 where the system does not tell.
+func (p *Process) CPU() time.Duration {
+	used, _ := proc.ReadProcess(p.pid) // it is zero after an error
+	return used.CPU
 }

@@ -20,6 +20,7 @@ func (s *Server) asService(log *slog.Logger) apilink.Service {
 	return apilink.Service{
 		Kind: apitypes.TranscodeService, API: s.cfg.API, SessionLog: s.cfg.SessionLog.File,
 		Ready: s.ready, Describe: s.describe, Conditions: check.Report, Apply: s.apply, Log: log,
+		Observe: func() apilink.Observer { return s.worker.Observe() },
 	}
 }
 

@@ -51,6 +51,7 @@ type track struct {
 func (r *rendition) run(ctx context.Context, source *moq.Broadcast) {
 	w := r.job.worker
 	e := &encode.Encoder{Program: w.cfg.Program, Broadcast: source, From: r.plan.from, Output: r.plan.output, Measured: r.measured}
+	e.Worked = func(effort encode.Effort) { w.efforts.add(time.Now(), r.job.path, effort) }
 	e.Skipped = func() {
 		w.Skipped.Add(1)
 		r.job.warn("groups skipped: the encoder is too slow, or the source is late or damaged", "track", r.plan.origin.Name)

@@ -64,6 +64,7 @@ type Worker struct {
 	warnings throttle.Lines
 	memory   *memory
 	pixels   *pixelBudget
+	efforts  efforts
 
 	mu            sync.Mutex          // guards what follows, the offers, and changes of Encoded
 	offers        map[string]*offer   // by the path of the source
