@@ -203,6 +203,12 @@ func TestEvidenceIsChecked(t *testing.T) {
 	s.call("POST", "/v1/fleet/evidence?node=a", testMeter, `{"series":7}`).want(400)
 	s.call("POST", "/v1/fleet/evidence?node=a", testMeter, reportOf(make([]evidence.Series, evidence.MaxSeries+1)...)).want(400)
 
+	s.call("POST", "/v1/fleet/evidence?node=a", testMeter, `{"series":[7,{"samples":[`+strings.Repeat("{},", 1<<17)+`{}]}]}`).want(204)
+	internal := instance{t: t, url: "http://" + s.s.Addrs()["internal"]}
+	if metrics := internal.call("GET", "/metrics", "", "").body; !strings.Contains(metrics, `evidence_refused_total{reason="invalid"} 2`) {
+		t.Errorf("want 2 invalid series in:\n%s", metrics)
+	}
+
 	publisher, clip := s.session("publisher", "1", nil), s.session("clip", "1", nil)
 	publisher.Token, clip.Token = tokenid.New(s.id, tokenid.ForPublisher("x")), tokenid.New(s.id, tokenid.ForClip("x"))
 	s.measureAt("a", publisher, clip, evidence.Series{}, s.atRelay("camera", "1", evidence.Publisher, stalled), s.session("anna", "1", nil))

@@ -1,7 +1,10 @@
 package control
 
 import (
+	"bytes"
 	"context"
+	"encoding/json"
+	"errors"
 	"fmt"
 	"net/http"
 	"time"
@@ -14,6 +17,9 @@ import (
 
 // maxEvidenceBody holds a full report after an outage, in which every series has a few samples with trouble.
 const maxEvidenceBody = 16 << 20
+
+// maxSeriesText is more than the JSON of the longest series.
+const maxSeriesText = 128 << 10
 
 // evidenceAPI takes what the parts of the fleet have measured.
 type evidenceAPI struct {
@@ -41,14 +47,50 @@ func (s evidenceAPI) addEvidence(ctx context.Context, in *evidenceUpload) (*stru
 	if err := checkNode(ctx, in.Node); err != nil {
 		return nil, err
 	}
-	var report evidence.Report
-	if err := unmarshal(in.RawBody, &report); err != nil {
+	arrived := time.Now()
+	report, malformed, err := decodeEvidence(in.RawBody)
+	if err != nil {
 		return nil, problem(http.StatusBadRequest, "not a report of evidence: "+err.Error())
 	}
-	if len(report.Series) > evidence.MaxSeries {
-		return nil, problem(http.StatusBadRequest, fmt.Sprintf("a report has at most %d series", evidence.MaxSeries))
+	s.refused(quality.Invalid, malformed)
+	return nil, s.take(ctx, arrived, in.Node, report)
+}
+
+// decodeEvidence reads a report one series at a time, because a few bytes of JSON can stand for a sample that takes hundreds in
+// memory. malformed counts the series that are left out.
+func decodeEvidence(body []byte) (report evidence.Report, malformed int, err error) {
+	var envelope struct {
+		At     int64           `json:"at"`
+		Series json.RawMessage `json:"series"`
 	}
-	return nil, s.take(ctx, time.Now(), in.Node, report)
+	if err := unmarshal(body, &envelope); err != nil || len(envelope.Series) == 0 || string(envelope.Series) == "null" {
+		return report, 0, err
+	}
+	list := json.NewDecoder(bytes.NewReader(envelope.Series))
+	if opening, err := list.Token(); err != nil || opening != json.Delim('[') {
+		return report, 0, errors.New("series is not a list")
+	}
+	report.At = envelope.At
+	for list.More() {
+		if len(report.Series)+malformed == evidence.MaxSeries {
+			return report, 0, fmt.Errorf("it has more than %d series", evidence.MaxSeries)
+		}
+		var text json.RawMessage
+		if err := list.Decode(&text); err != nil {
+			return report, 0, err
+		}
+		var series evidence.Series
+		if len(text) > maxSeriesText || json.Unmarshal(text, &series) != nil || len(series.Samples) > evidence.MaxSamples || !fitsEncoder(series.Encoder) {
+			malformed++
+			continue
+		}
+		report.Series = append(report.Series, series)
+	}
+	return report, malformed, nil
+}
+
+func fitsEncoder(e *evidence.Encoder) bool {
+	return e == nil || len(e.Tracks) <= evidence.MaxTracks && len(e.Warnings) <= evidence.MaxWarnings
 }
 
 // take records the report of a relay or a service. A series that cannot be used is counted, and fails neither the others nor

@@ -112,6 +112,7 @@ func (s *Server) wire(proxies forwarded.Proxies, guard webhook.Guard) {
 		store: s.store, docs: s.docs, tracker: s.tracker, rates: rates, services: registry,
 		log: s.log, warn: s.warn, ignored: s.metrics.usageIgnored,
 	}
+	s.answers.Region = s.usage.regionOf
 	s.usage.writer = ledger.NewWriter(s.store.Ledger(), s.usage.booked)
 	s.uploads = uploadAPI{s.usage, s.store.Inventory(), evidenceAPI{s.docs, s.recorder, new(quality.Clocks), s.metrics.refuseEvidence}}
 	s.desk = desk{

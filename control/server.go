@@ -106,7 +106,6 @@ func New(ctx context.Context, cfg conf.Control, log *slog.Logger) (*Server, erro
 		return nil, fmt.Errorf("store %s: %w", config.RedactURL(at), err)
 	}
 	s.wire(proxies, webhook.Guard{Allowed: webhookNetworks})
-	s.answers.Region = s.usage.regionOf
 	s.services.round(ctx) // so that the first answers have addresses
 	s.loadPlan(ctx)
 	s.metrics.watch(s.tracker, s.docs)

@@ -60,6 +60,8 @@ type update struct {
 // backlog holds the updates that wait for the store. Good samples merge while they wait, so the slower the store is, the fewer
 // writes they take. It is safe for concurrent use.
 type backlog struct {
+	added chan struct{} // has a value once something was added
+
 	mu      sync.Mutex
 	updates map[rowKey]*update
 	queues  [lanes]fairQueue
@@ -67,7 +69,7 @@ type backlog struct {
 }
 
 func newBacklog(limit int) *backlog {
-	b := &backlog{updates: make(map[rowKey]*update)}
+	b := &backlog{added: make(chan struct{}, 1), updates: make(map[rowKey]*update)}
 	for i := range b.room {
 		b.room[i] = room{free: limit, used: make(map[string]int)}
 	}
@@ -94,7 +96,17 @@ func (b *backlog) add(key rowKey, part evidence.Series) (kept bool, dropped int)
 	before := weightOf(u.series[from])
 	u.series[from], dropped = join(u.series[from], part)
 	b.room[from].use(key.scope, weightOf(u.series[from])-before)
+	select {
+	case b.added <- struct{}{}:
+	default:
+	}
 	return true, dropped
+}
+
+func (b *backlog) empty() bool {
+	b.mu.Lock()
+	defer b.mu.Unlock()
+	return len(b.updates) == 0
 }
 
 func laneOf(part evidence.Series) lane {

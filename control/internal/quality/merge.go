@@ -8,25 +8,36 @@ import (
 	"github.com/moqmesh/moqmesh/internal/evidence"
 )
 
-// Bounds of the series in one row, or of one observer in the row of a viewer.
-const (
-	maxRowSeries  = 64
-	maxRowSamples = 256
+// rowBounds limit the series in a row, and the samples of all of them.
+type rowBounds struct{ series, samples int }
+
+var (
+	// viewerBounds hold for the sessions of a viewer, and again for its players.
+	viewerBounds = rowBounds{series: 64, samples: 256}
+	// hourBounds allow for a stream with many broadcasts below its name, and for readers who come and go.
+	hourBounds = rowBounds{series: 256, samples: 2048}
 )
+
+// maxSeriesSamples limits the samples of one series in a row.
+const maxSeriesSamples = 256
 
 // join adds a part of a series to those of a row, and keeps the row within its bounds. To make room it drops the series that
 // ended first, and returns how many.
 func join(row []evidence.Series, part evidence.Series) (_ []evidence.Series, dropped int) {
+	bounds := hourBounds
+	if part.Observer.OfViewer() {
+		bounds = viewerBounds
+	}
 	i := slices.IndexFunc(row, func(s evidence.Series) bool { return s.ID == part.ID })
 	if i < 0 {
-		for ; len(row) >= maxRowSeries; dropped++ {
+		for ; len(row) >= bounds.series; dropped++ {
 			first := slices.MinFunc(row, func(a, b evidence.Series) int { return cmp.Compare(endOf(a), endOf(b)) })
 			row = slices.DeleteFunc(row, func(s evidence.Series) bool { return s.ID == first.ID })
 		}
 		i, row = len(row), append(row, evidence.Series{})
 	}
 	extend(&row[i], part)
-	compact(row, maxRowSamples)
+	compact(row, bounds.samples)
 	return row, dropped
 }
 
@@ -79,7 +90,7 @@ func compact(row []evidence.Series, limit int) {
 		}
 		return total
 	}
-	each := sort.Search(limit, func(each int) bool { return within(each+1) > limit })
+	each := sort.Search(maxSeriesSamples, func(each int) bool { return within(each+1) > limit })
 	for i := range row {
 		row[i].Compact(each)
 	}

@@ -10,6 +10,7 @@ import (
 	"github.com/moqmesh/moqmesh/internal/controlapi/apitypes"
 	"github.com/moqmesh/moqmesh/internal/diagnosis"
 	"github.com/moqmesh/moqmesh/internal/evidence"
+	"github.com/moqmesh/moqmesh/internal/test/testtool"
 )
 
 // all pages through a list of viewers.
@@ -27,6 +28,7 @@ func (r *rig) all(id string, q diagnosis.Question, f Filter) (all []apitypes.Vie
 
 // testCrowd: the stored verdicts of an audience that is not small say what the rule says about each viewer.
 func testCrowd(r *rig) {
+	testtool.SlowWithRace(r.t)
 	id := r.stream("tn_a")
 	began := r.now
 	const each = maxSmallAudience + 20

@@ -168,7 +168,7 @@ func TestViewerIsBounded(t *testing.T) {
 	r := sqliteRig(t)
 	id := r.stream("tn_a")
 	r.add(id, session(r.now, "anna", loss))
-	for n := range 2 * maxRowSeries {
+	for n := range 2 * viewerBounds.series {
 		r.now = r.now.Add(time.Minute)
 		forged := player(r.now, "anna", nil)
 		forged.ID = fmt.Sprint(n)
@@ -187,11 +187,31 @@ func TestViewerIsBounded(t *testing.T) {
 			t.Fatalf("merging has changed the total: %+v", s)
 		}
 	}
-	if len(players) != maxRowSeries || sampleCount > maxRowSamples || r.refused[RowFull] != maxRowSeries || row.LastMs != r.now.UnixMilli() {
+	if len(players) != viewerBounds.series || sampleCount > viewerBounds.samples || r.refused[RowFull] != viewerBounds.series || row.LastMs != r.now.UnixMilli() {
 		t.Errorf("%d series with %d samples, and refused %v", len(players), sampleCount, r.refused)
 	}
 	if sessions := readable(row.Sessions, "anna"); len(sessions) != 1 || len(sessions[0].Samples) != 3 {
 		t.Errorf("players have changed the session: %+v", sessions)
+	}
+}
+
+// TestLargeRowsShortenABatch: seats wait for a transaction, however few rows it has.
+func TestLargeRowsShortenABatch(t *testing.T) {
+	r := sqliteRig(t)
+	id := r.stream("tn_a")
+	for node := range batchRows {
+		s := origin(r.now, nil)
+		s.Node, s.Encoder = fmt.Sprint(node), &evidence.Encoder{}
+		for range evidence.MaxWarnings {
+			s.Encoder.Warnings = append(s.Encoder.Warnings, evidence.EncoderWarning{Reason: strings.Repeat("a", evidence.MaxText)})
+		}
+		r.add(id, s)
+	}
+	r.must(r.work(t.Context(), r.now))
+	first := r.count(`evidence_hours`)
+	r.flush()
+	if all := r.count(`evidence_hours`); first == 0 || first > batchRows/2 || all != batchRows {
+		t.Errorf("%d rows in the first transaction, and %d in all", first, all)
 	}
 }
 

@@ -8,9 +8,11 @@ import (
 )
 
 const (
-	// batchRows and batchWeight bound a transaction, in rows and in series and samples, because seats wait for it.
+	// batchRows, batchWeight and batchBytes bound a transaction, because seats wait for it: its rows, the series and samples that
+	// it adds, and the text that it writes.
 	batchRows   = 100
 	batchWeight = 5000
+	batchBytes  = 512 << 10
 	// batchTime limits a transaction, with the wait for its turn.
 	batchTime = 10 * time.Second
 
@@ -36,8 +38,21 @@ func (r *Recorder) Run(ctx context.Context) error {
 			rest = min(max(restFactor*time.Since(began), minRest), maxRest)
 		}
 		_ = timing.Sleep(ctx, rest) // the loop looks at ctx
+		r.awaitWork(ctx)
 	}
 	return context.Cause(ctx)
+}
+
+// awaitWork returns when there may be something to do.
+func (r *Recorder) awaitWork(ctx context.Context) {
+	if len(r.chores.stale) > 0 || !r.backlog.empty() {
+		return
+	}
+	select {
+	case <-r.backlog.added:
+	case <-time.After(time.Until(r.chores.judgeAt)):
+	case <-ctx.Done():
+	}
 }
 
 // chores is the state of the work besides saving.
@@ -73,8 +88,9 @@ func (r *Recorder) saveSome(ctx context.Context, now time.Time) (found bool, err
 			continue
 		}
 		found = true
-		if err := r.save(ctx, now, batch); err != nil {
-			r.putBack(now, batch)
+		rest, err := r.save(ctx, now, batch)
+		r.putBack(now, rest)
+		if err != nil {
 			return found, err
 		}
 	}

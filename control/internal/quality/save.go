@@ -13,7 +13,7 @@ import (
 // the evidence of its stream.
 type storeLimits struct{ stream, account store.EvidenceBytes }
 
-// defaultLimits hold a week of two million viewers of one stream, and of 10,000 streams that are always live.
+// defaultLimits hold a week of two million viewers of one stream, and of 7,000 streams that are always live.
 var defaultLimits = storeLimits{
 	stream:  store.EvidenceBytes{Stream: 256 << 20, Sessions: 1 << 30, Players: 1 << 30},
 	account: store.EvidenceBytes{Stream: 8 << 30, Sessions: 4 << 30, Players: 2 << 30},
@@ -44,34 +44,35 @@ type saving struct {
 	now     time.Time
 	limits  storeLimits
 	refused map[Refusal]int
+	bytes   int // of the rows so far
 }
 
-// save adds updates to their rows in one transaction. Those of deleted streams are left out.
-func (r *Recorder) save(ctx context.Context, now time.Time, batch []*update) error {
+// save adds updates to their rows in one transaction, and returns those that it has not saved. Those of deleted streams are dropped.
+func (r *Recorder) save(ctx context.Context, now time.Time, batch []*update) (rest []*update, err error) {
 	streams := make([]string, len(batch))
 	for i, u := range batch {
 		streams[i] = u.stream
 	}
-	var s saving
-	err := r.cfg.Store.Change(ctx, streams, func(c *store.EvidenceChange) error {
-		s = saving{c, now, r.limits, make(map[Refusal]int)}
-		for _, u := range batch {
-			if err := s.add(ctx, u); err != nil {
+	var s *saving
+	err = r.cfg.Store.Change(ctx, streams, func(c *store.EvidenceChange) error {
+		s = &saving{EvidenceChange: c, now: now, limits: r.limits, refused: make(map[Refusal]int)}
+		for rest = batch; len(rest) > 0 && s.bytes < batchBytes; rest = rest[1:] {
+			if err := s.add(ctx, rest[0]); err != nil {
 				return err
 			}
 		}
 		return nil
 	})
 	if err != nil {
-		return err
+		return batch, err
 	}
 	for why, series := range s.refused {
 		r.refuse(now, why, series)
 	}
-	return nil
+	return rest, nil
 }
 
-func (s saving) add(ctx context.Context, u *update) error {
+func (s *saving) add(ctx context.Context, u *update) error {
 	owner := s.Owners[u.stream]
 	switch {
 	case owner == nil:
@@ -82,7 +83,7 @@ func (s saving) add(ctx context.Context, u *update) error {
 	return s.addToViewer(ctx, owner, u)
 }
 
-func (s saving) addToHour(ctx context.Context, owner *store.EvidenceOwner, u *update) error {
+func (s *saving) addToHour(ctx context.Context, owner *store.EvidenceOwner, u *update) error {
 	var parts []evidence.Series
 	for _, part := range u.series[fromStream] {
 		if own, ok := Since(part, owner.SinceMs); ok {
@@ -124,7 +125,7 @@ func Since(part evidence.Series, sinceMs int64) (_ evidence.Series, ok bool) {
 	return part, true
 }
 
-func (s saving) addToViewer(ctx context.Context, owner *store.EvidenceOwner, u *update) error {
+func (s *saving) addToViewer(ctx context.Context, owner *store.EvidenceOwner, u *update) error {
 	row, err := s.Viewer(ctx, u.stream, u.subject)
 	if err != nil {
 		return err
@@ -166,7 +167,7 @@ func (s saving) addToViewer(ctx context.Context, owner *store.EvidenceOwner, u *
 }
 
 // joined returns the text and the series of a row that has got more parts, and has lost what is expired.
-func (s saving) joined(text string, parts []evidence.Series) (string, []evidence.Series, error) {
+func (s *saving) joined(text string, parts []evidence.Series) (string, []evidence.Series, error) {
 	all := withoutExpired(s.unpacked(text), s.now.Add(-Keep).UnixMilli())
 	for _, part := range parts {
 		var dropped int
@@ -174,11 +175,12 @@ func (s saving) joined(text string, parts []evidence.Series) (string, []evidence
 		s.refused[RowFull] += dropped
 	}
 	text, err := pack(all)
+	s.bytes += len(text)
 	return text, all, err
 }
 
 // unpacked returns the series of a row. A damaged one starts afresh, since it would otherwise fail every batch that has it.
-func (s saving) unpacked(text string) []evidence.Series {
+func (s *saving) unpacked(text string) []evidence.Series {
 	all, err := unpack(text, "")
 	if err != nil {
 		s.refused[Invalid]++
@@ -195,7 +197,7 @@ func withoutExpired(all []evidence.Series, oldestMs int64) []evidence.Series {
 }
 
 // grow takes room for some parts of series, or counts them as refused.
-func (s saving) grow(owner *store.EvidenceOwner, growth store.EvidenceBytes, parts int) (granted bool) {
+func (s *saving) grow(owner *store.EvidenceOwner, growth store.EvidenceBytes, parts int) (granted bool) {
 	if !s.limits.admits(owner, growth) {
 		s.refused[StoreFull] += parts
 		return false

@@ -62,6 +62,7 @@ func (r *rig) storeBytes() int64 {
 // TestAWeekOfSessions has 100,000 sessions a day on one stream in its long form, each with a player's reports. A tenth have a bad
 // connection, and the encoder stalls once a day.
 func TestAWeekOfSessions(t *testing.T) {
+	testtool.SlowWithRace(t)
 	perHour := 10
 	if testtool.Long {
 		perHour = 100_000/24 + 1
@@ -78,7 +79,7 @@ func TestAWeekOfSessions(t *testing.T) {
 		}
 		r.add(id, fleetOf(r.now, 60, encoder)...)
 		for n := range perHour {
-			end := r.now.Add(-time.Duration(random.Int64N(int64(58 * time.Minute))))
+			end := r.now.Add(-time.Duration(random.Int64N(int64(time.Hour-finalAfter)))) // none expires before the last sweep
 			subject = fmt.Sprintf("vw_public_%016x", random.Uint64())
 			if n%10 == 0 {
 				lossy++

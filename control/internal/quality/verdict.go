@@ -117,33 +117,44 @@ func withTallies(v store.ViewerVerdict, tallies []tally) (store.ViewerVerdict, e
 
 // judge brings a batch of due verdicts up to date, and reports whether more may be due. Any instance may do that.
 func (r *Recorder) judge(ctx context.Context, now time.Time) (more bool, err error) {
-	rows, err := r.cfg.Store.DueViewers(ctx, now, batchRows)
-	if err != nil || len(rows) == 0 {
+	due, err := r.cfg.Store.DueViewers(ctx, now, batchRows)
+	if err != nil || len(due) == 0 {
 		return false, err
 	}
-	periods := make(map[string]store.Period)
-	for _, row := range rows {
-		own := periodOf(unjudged(now, row))
-		others, ok := periods[row.Stream]
-		if ok {
-			own = store.Period{FromMs: min(own.FromMs, others.FromMs), ToMs: max(own.ToMs, others.ToMs)}
+	var done []store.ViewerRow
+	var read time.Duration // of streams' evidence; viewers who have watched for days need much of it
+	for rest := due; len(rest) > 0 && read < Keep; {
+		var rows []store.ViewerRow
+		rows, rest = ofFirstStream(rest)
+		period := periodOf(unjudged(now, rows[0]))
+		for _, row := range rows[1:] {
+			own := periodOf(unjudged(now, row))
+			period = store.Period{FromMs: min(period.FromMs, own.FromMs), ToMs: max(period.ToMs, own.ToMs)}
 		}
-		periods[row.Stream] = own
-	}
-	for stream, period := range periods {
-		path, err := loadPath(ctx, r.cfg.Store, stream, period)
+		path, err := loadPath(ctx, r.cfg.Store, rows[0].Stream, period)
 		if err != nil {
 			return false, err
 		}
-		for i := range rows {
-			if rows[i].Stream != stream {
-				continue
-			}
-			rows[i].ViewerVerdict, err = judged(now, path, rows[i], seriesOf(rows[i]))
-			if err != nil { // the verdict is now empty, and made anew with the next sample
+		read += time.Duration(period.ToMs-period.FromMs) * time.Millisecond
+		for _, row := range rows {
+			row.ViewerVerdict, err = judged(now, path, row, seriesOf(row))
+			if err != nil { // the verdict is now empty, and is made anew after the next sample
 				r.refuse(now, Invalid, 1)
 			}
+			done = append(done, row)
 		}
 	}
-	return len(rows) == batchRows, r.cfg.Store.SaveVerdicts(ctx, rows)
+	return len(due) == batchRows || len(done) < len(due), r.cfg.Store.SaveVerdicts(ctx, done)
+}
+
+// ofFirstStream parts the viewers of the first one's stream from the others.
+func ofFirstStream(all []store.ViewerRow) (first, others []store.ViewerRow) {
+	for _, row := range all {
+		if row.Stream == all[0].Stream {
+			first = append(first, row)
+		} else {
+			others = append(others, row)
+		}
+	}
+	return first, others
 }

@@ -95,6 +95,9 @@ func (r *Reader) selected(ctx context.Context, id string, q diagnosis.Question, 
 		if len(page) == f.Limit {
 			return page, i, nil
 		}
+		if err := ctx.Err(); err != nil {
+			return nil, 0, err
+		}
 		viewer, _ := describe(q, path, row.Subject, seriesOf(row))
 		if viewer.Verdict == apitypes.VerdictFault || viewer.Verdict == apitypes.VerdictGood && !f.Faulty {
 			page = append(page, viewer)
@@ -179,6 +182,9 @@ func (r *Reader) count(ctx context.Context, id string, q diagnosis.Question, pat
 	}
 	rows, err := r.store.Viewers(ctx, store.ViewerQuery{Stream: id, Period: periodOf(q), Limit: maxSmallAudience})
 	for _, row := range rows {
+		if err := ctx.Err(); err != nil {
+			return counts, err
+		}
 		answer := path.Viewer(q, seriesOf(row))
 		if answer.Verdict != apitypes.VerdictNoData {
 			counts.Total++
