@@ -3,6 +3,7 @@
 package observe
 
 import (
+	"cmp"
 	"crypto/rand"
 	"strconv"
 	"strings"
@@ -18,13 +19,14 @@ import (
 type Broadcasts struct {
 	origin   *moq.Origin
 	observer evidence.Observer
-	prefix   string // of the ids of its series
+	prefix   string    // of the ids of its series
+	taken    time.Time // when Take was last called
 }
 
 // WatchBroadcasts begins to measure. Call Take every [evidence.Interval], and Stop at the end.
 func WatchBroadcasts(origin *moq.Origin, observer evidence.Observer) *Broadcasts {
 	origin.MeasureArrivals(isLiveMedia)
-	return &Broadcasts{origin: origin, observer: observer, prefix: NewIDPrefix()}
+	return &Broadcasts{origin: origin, observer: observer, prefix: NewIDPrefix(), taken: time.Now()}
 }
 
 // NewIDPrefix returns a text that makes the ids of series unique when a number is appended.
@@ -49,13 +51,23 @@ func (b *Broadcasts) Take(now time.Time, load evidence.Load) (all []evidence.Ser
 	for _, a := range b.origin.TakeArrivals(now) {
 		s := evidence.Series{ID: b.prefix + strconv.FormatUint(a.ID, 10), Observer: b.observer, SeesNetwork: a.SeesNetwork, Ended: a.Ended}
 		s.Path, a.Sample.Transcoded = sourceOf(a.Path)
-		if a.Sample.LengthMs() > 0 {
-			a.Sample.Load = load
-			s.Samples = []evidence.Sample{a.Sample}
+		if sample := withLoad(a.Sample, load, b.taken, now); sample.LengthMs() > 0 {
+			s.Samples = []evidence.Sample{sample}
 		}
 		all = append(all, s)
 	}
+	b.taken = now
 	return all
+}
+
+// withLoad adds the load between two times to a sample, which may be empty. A long pause ends the connections of the process,
+// perhaps before their tracks are measured again, so the sample is made to cover it.
+func withLoad(s evidence.Sample, load evidence.Load, from, to time.Time) evidence.Sample {
+	s.Load = load
+	if load.PausedMs > 0 {
+		s.From, s.To = cmp.Or(s.From, from.UnixMilli()), max(s.To, to.UnixMilli())
+	}
+	return s
 }
 
 // Stop ends all series, and returns their last parts.

@@ -5,6 +5,8 @@ import (
 	"testing"
 	"testing/synctest"
 	"time"
+
+	"github.com/moqmesh/moqmesh/internal/evidence"
 )
 
 func TestWhichPathsAreMeasured(t *testing.T) {
@@ -14,6 +16,24 @@ func TestWhichPathsAreMeasured(t *testing.T) {
 	} {
 		if got := isLiveMedia(path); got != want {
 			t.Errorf("%s: %v, want %v", path, got, want)
+		}
+	}
+}
+
+func TestSampleCoversAPauseThatEndedItsBroadcast(t *testing.T) {
+	paused := evidence.Load{PausedMs: 15_000}
+	for _, c := range []struct {
+		measured evidence.Sample
+		load     evidence.Load
+		lengthMs int64
+	}{
+		{evidence.Sample{From: 1000, To: 3000}, evidence.Load{}, 2000},
+		{evidence.Sample{From: 1000, To: 3000}, paused, 17_000},
+		{evidence.Sample{}, evidence.Load{}, 0},
+		{evidence.Sample{}, paused, 17_000},
+	} {
+		if got := withLoad(c.measured, c.load, time.UnixMilli(1000), time.UnixMilli(18_000)); got.LengthMs() != c.lengthMs || got.Load != c.load {
+			t.Errorf("got %+v, want a length of %d ms", got, c.lengthMs)
 		}
 	}
 }
