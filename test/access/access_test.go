@@ -174,6 +174,7 @@ func (w *world) check() {
 	})
 	w.tryFleetCalls(all)
 	w.tryAddingEvents(all)
+	w.tryAnswers(all)
 	if w.joined != nil {
 		testproc.Eventually(w.t, "the joined relay gets what the model says", w.tryJoinedRelay)
 	}

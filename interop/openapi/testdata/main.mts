@@ -40,6 +40,9 @@ assert.deepEqual(named.data?.streams.map((s) => s.id), [stream.id]);
 const { data: seat } = await api.POST("/v1/tokens/viewer", { body: { stream: stream.id } });
 assert(seat?.token);
 
+const { data: why } = await api.GET("/v1/streams/{id}/diagnosis", { params: { path: { id: stream.id } } });
+assert.deepEqual([why?.verdict, why?.findings], ["no_data", []]);
+
 // What follows only has to compile.
 type LiveEvent = webhooks["stream.live"]["post"]["requestBody"]["content"]["application/json"];
 export const viewersOf = (event: LiveEvent): number | undefined => event.status?.viewers;
