@@ -2,6 +2,7 @@ package control
 
 import (
 	"context"
+	"errors"
 	"fmt"
 	"iter"
 	"slices"
@@ -15,9 +16,6 @@ import (
 	"github.com/moqmesh/moqmesh/internal/controlapi/apitypes"
 	"github.com/moqmesh/moqmesh/internal/diagnosis"
 )
-
-// visitsAge is how far back the pages look for viewers.
-const visitsAge = 7 * 24 * time.Hour
 
 // livePages has the data of the pages of streams, for operators and for accounts. An account gets only its own streams, and nothing
 // about the fleet.
@@ -211,7 +209,7 @@ func (d *livePages) cachesFor(ctx context.Context, stream string) (*answerCaches
 
 // question returns the reader's question about the time before at.
 func (d *livePages) question(ctx context.Context, at time.Time, last time.Duration) diagnosis.Question {
-	return diagnosis.Question{From: at.Add(-last), To: at, Now: at, Operator: !d.IsAccount(ctx), Region: d.addresses.tracker.Fleet().RegionOf}
+	return diagnosis.Question{From: at.Add(-last), To: at, Now: at, Operator: !d.IsAccount(ctx)}
 }
 
 // Diagnosis returns the answer for a stream; nil = the reader has no such stream.
@@ -237,7 +235,10 @@ func (d *livePages) Viewers(ctx context.Context, id string, s accountuse.ViewerS
 	}
 	return caches.viewers.get(ctx, fmt.Sprintf("%s %#v", id, s), func(ctx context.Context, at time.Time) (v accountuse.Viewers, err error) {
 		filter := quality.Filter{Subject: s.Subject, Faulty: s.Faulty, After: s.After, Limit: s.Limit}
-		v.Rows, v.Next, err = d.answers.Viewers(ctx, id, d.question(ctx, at, visitsAge), filter)
+		v.Rows, v.Next, err = d.answers.Viewers(ctx, id, d.question(ctx, at, quality.Keep), filter)
+		if errors.Is(err, quality.ErrAfter) { // no viewer follows that
+			return accountuse.Viewers{}, nil
+		}
 		return v, err
 	})
 }
@@ -251,7 +252,7 @@ func (d *livePages) ViewerDiagnosis(ctx context.Context, id, subject string, las
 	return caches.viewer.get(ctx, fmt.Sprint(id, " ", last, " ", subject), func(ctx context.Context, at time.Time) (*apitypes.ViewerDiagnosis, error) {
 		q := d.question(ctx, at, last)
 		if last == 0 {
-			found, _, err := d.answers.Viewers(ctx, id, d.question(ctx, at, visitsAge), quality.Filter{Subject: subject, Limit: 1})
+			found, _, err := d.answers.Viewers(ctx, id, d.question(ctx, at, quality.Keep), quality.Filter{Subject: subject, Limit: 1})
 			if err != nil || len(found) == 0 {
 				return nil, err
 			}

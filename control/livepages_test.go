@@ -65,14 +65,14 @@ func TestFirstPage(t *testing.T) {
 		for n := range 23 {
 			ids = append(ids, i.stream(key, fmt.Sprintf(`{"namespace":"cam%02d"}`, n)))
 		}
-		i.open(testOperator, "").reads("Live streams 0 of 23", "Nothing is live", "cam00", "Not live", "cam04")
+		i.open(testOperator, "").reads("Live 0 of 23", "Nothing is live", "cam00", "Not live", "cam04")
 		for _, id := range ids[1:] {
 			tokens = append(tokens, i.tokenID("publisher", key, `{"stream":"`+id+`"}`))
 		}
 		tokens = append(tokens, i.tokenID("viewer", key, `{"stream":"`+ids[7]+`"}`))
 		i.pass(time.Minute, map[string][]string{"origin": tokens})
 
-		i.open(testOperator, "").lacks("cam00", "cam21").reads("Live streams 22 of 23", "Viewers 1", "cam07", "1 viewer", "cam01", "1 to 20 of 22 Next")
+		i.open(testOperator, "").lacks("cam00", "cam21").reads("Live 22 of 23", "Viewers 1", "cam07", "1 viewer", "cam01", "1 to 20 of 22 Next")
 		i.open(testOperator, "?skip=20").reads("cam21", "cam22", "21 to 22 of 22 Previous")
 		i.open(testOperator, "?q=CAM00").reads("cam00", "Not live", "1 to 1 of 1")
 		i.open(testOperator, "?q=none").reads("No stream was found")
@@ -209,7 +209,7 @@ func TestPagesOfAnAccount(t *testing.T) {
 			}
 			i.open(key, path).want(401)
 		}
-		i.visit(key, "").reads("Live streams 1 of 1", "Viewers 0")
+		i.visit(key, "").reads("Live 1 of 1", "Viewers 0")
 		i.visit(key, "?q=theirs").reads("No stream was found")
 		i.visit(key, "/streams?id="+other).reads("There is no stream")
 		for _, path := range []string{"/viewer?subject=x&id=" + other, "/relays", "/accounts", "/audit", "/map"} {

@@ -19,17 +19,17 @@ const thumbnailLife = 2 * time.Minute
 // plainHost is a host that a Content Security Policy can name: its grammar has no IPv6 addresses.
 var plainHost = regexp.MustCompile(`^[A-Za-z0-9.-]+(:\d+)?$`)
 
-// ThumbnailOrigin returns the origin of the HLS server, for a Content Security Policy; "" = the fleet makes no thumbnails.
-func (d *streamDesk) ThumbnailOrigin() string {
+// ThumbnailOrigin returns the origin of the HLS server, for a Content Security Policy, and whether the fleet makes thumbnails.
+func (d *streamDesk) ThumbnailOrigin() (origin string, made bool) {
 	directory := d.streams.addresses.directory()
 	u, err := url.Parse(directory.Thumbnail("", ""))
-	if err != nil || u.Host == "" || !directory.HasTranscoder() {
-		return ""
+	if err != nil || u.Host == "" {
+		return "", false
 	}
 	if !plainHost.MatchString(u.Host) {
-		return u.Scheme + ":"
+		return u.Scheme + ":", directory.HasTranscoder()
 	}
-	return u.Scheme + "://" + u.Host
+	return u.Scheme + "://" + u.Host, directory.HasTranscoder()
 }
 
 // Thumbnail returns the address of a stream's thumbnail; "" = the reader gets none. Its token opens nothing but that image, so

@@ -18,7 +18,7 @@ var functions = template.FuncMap{
 	"span": span, "clock": clock, "stamp": stamp, "busy": busy, "ago": ago,
 	"state": state, "condition": condition, "briefNotices": briefNotices, "fullNotices": fullNotices, "happened": happened, "report": report, "host": host, "action": action, "sentence": sentence,
 	"name": words.Printable, "number": number, "count": func(n int) string { return number(int64(n)) }, "size": size, "bitrate": bitrate, "hours": hours, "gauges": gauges,
-	"seconds": seconds, "share": share, "placeName": placeName, "health": healthOf, "trackFormat": trackFormat, "upper": strings.ToUpper,
+	"seconds": seconds, "share": share, "placeName": placeName, "transport": transportName, "health": healthOf, "trackFormat": trackFormat, "upper": strings.ToUpper,
 }
 
 func percent(share *float64) string {

@@ -25,6 +25,10 @@ var placeNames = map[apitypes.Place]string{
 
 func placeName(p apitypes.Place) string { return cmp.Or(placeNames[p], string(p)) }
 
+var transportNames = map[string]string{"quic": "QUIC", "webtransport": "WebTransport", "websocket": "WebSocket", "hls": "HLS", "moq": "MoQ", "": unknown}
+
+func transportName(transport string) string { return cmp.Or(transportNames[transport], transport) }
+
 // health is an answer in a word or two.
 type health struct {
 	Tone fleet.NodeStatus
@@ -80,14 +84,15 @@ func (v answerView) Way() []stage {
 // findingView is the data of the template "finding".
 type findingView struct {
 	apitypes.Finding
-	Open      bool
-	OwnAdvice bool // it differs from that of the answer
+	Open bool
+	// OwnSummary and OwnAdvice say that these differ from those of the answer.
+	OwnSummary, OwnAdvice bool
 }
 
 func (v answerView) findings() []findingView {
 	all := make([]findingView, 0, len(v.Findings))
 	for _, f := range slices.Backward(v.Findings) {
-		all = append(all, findingView{f, len(all) == 0, f.Advice != v.Advice})
+		all = append(all, findingView{f, len(all) == 0, f.Summary != v.Summary, f.Advice != v.Advice})
 	}
 	return all
 }

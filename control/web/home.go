@@ -44,7 +44,7 @@ func (o *operator) showHome(w http.ResponseWriter, r *http.Request) {
 	if !o.forAccounts() {
 		o.addFleet(r, &v)
 	}
-	homePage.withImagesFrom(o.live.ThumbnailOrigin()).serve(w, v)
+	homePage.withImagesFrom(v.Images).serve(w, v)
 }
 
 func (o *operator) addFleet(r *http.Request, v *homeView) {

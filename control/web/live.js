@@ -1,13 +1,13 @@
 "use strict";
 
-const DAY = { day: "numeric", month: "short" }, MINUTE = { hour: "2-digit", minute: "2-digit" };
+const DAY = { day: "numeric", month: "short" }, MINUTE = { hour: "2-digit", minute: "2-digit", hourCycle: "h23" };
 
 // The formats of times, by their attribute data-format.
 const FORMATS = {
   full: new Intl.DateTimeFormat(undefined, { ...DAY, ...MINUTE, second: "2-digit" }),
   day: new Intl.DateTimeFormat(undefined, DAY),
-  minute: new Intl.DateTimeFormat(undefined, { ...MINUTE, hourCycle: "h23" }),
-  second: new Intl.DateTimeFormat(undefined, { ...MINUTE, second: "2-digit", hourCycle: "h23" }),
+  minute: new Intl.DateTimeFormat(undefined, MINUTE),
+  second: new Intl.DateTimeFormat(undefined, { ...MINUTE, second: "2-digit" }),
 };
 
 // Times are written in UTC for those without JavaScript.
@@ -79,6 +79,7 @@ async function update() {
   if (!answer.ok) return `refuses this page (status ${answer.status})`;
   const fresh = new DOMParser().parseFromString(await answer.text(), "text/html");
   if (fresh.querySelector("style").textContent !== document.querySelector("style").textContent) return location.reload(); // another release
+  if (fresh.querySelector("img") && fresh.body.dataset.images !== document.body.dataset.images) return location.reload(); // this page's policy would block them
   localise(fresh);
   const focus = document.activeElement?.id;
   turn(document.querySelector("main"), fresh.querySelector("main"));

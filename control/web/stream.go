@@ -17,7 +17,7 @@ import (
 var streamPage = newDashboard("stream")
 
 // shownViewers is how many viewers a stream's page lists.
-const shownViewers = 15
+const shownViewers = 10
 
 // period is how far the answer and the charts of a page go back.
 type period struct {
@@ -30,7 +30,7 @@ const week = 7 * 24 * time.Hour
 
 // periods are those of a stream. The page always has the answers for the first tabs of them.
 var periods = []period{
-	{"now", "Now", time.Minute, 15 * time.Minute, time.Minute},
+	{"now", "Now", time.Minute, 15 * time.Minute, 5 * time.Second},
 	{"1h", "Last hour", time.Hour, time.Hour, time.Minute},
 	{"24h", "Last 24 hours", onair.Minutes.Keep, onair.Minutes.Keep, 10 * time.Minute},
 	{"7d", "Last 7 days", week, week, time.Hour},
@@ -80,7 +80,7 @@ func (o *operator) showStream(w http.ResponseWriter, r *http.Request, id string)
 		err = errors.Join(o.addAnswers(r, &v), o.addViewers(r, &v), o.addSetup(r, &v))
 	}
 	v.Failed = err != nil
-	streamPage.withImagesFrom(o.live.ThumbnailOrigin()).serve(w, v)
+	streamPage.withImagesFrom(v.Images).serve(w, v)
 	return true
 }
 

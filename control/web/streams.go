@@ -31,8 +31,8 @@ type liveDesk interface {
 	Diagnosis(ctx context.Context, stream string, last time.Duration) (*apitypes.StreamDiagnosis, error)
 	ViewerDiagnosis(ctx context.Context, stream, subject string, last time.Duration) (*apitypes.ViewerDiagnosis, error)
 	Viewers(ctx context.Context, stream string, s accountuse.ViewerSearch) (accountuse.Viewers, error)
-	// ThumbnailOrigin returns where thumbnails come from; "" = the fleet makes none.
-	ThumbnailOrigin() string
+	// ThumbnailOrigin returns where thumbnails come from, or "", and whether a transcoder makes them.
+	ThumbnailOrigin() (origin string, made bool)
 	// Thumbnail returns an address of a stream's thumbnail that works for a moment; "" = the reader gets none.
 	Thumbnail(ctx context.Context, stream string) string
 }
@@ -51,14 +51,14 @@ type dashboard struct {
 	accounts
 	ForAccount bool
 	Acts       bool
-	thumbnails bool // the fleet makes them
+	Images     string // the origin of thumbnails
+	thumbnails bool   // the fleet makes them
 }
 
 func (o *operator) dashboard(r *http.Request, p *page, path string) dashboard {
-	return dashboard{
-		heading: o.heading(p, path, nil), accounts: o.accountNames(r),
-		ForAccount: o.forAccounts(), Acts: o.acts(r), thumbnails: o.live.ThumbnailOrigin() != "",
-	}
+	d := dashboard{heading: o.heading(p, path, nil), accounts: o.accountNames(r), ForAccount: o.forAccounts(), Acts: o.acts(r)}
+	d.Images, d.thumbnails = o.live.ThumbnailOrigin()
+	return d
 }
 
 // streamList is a page of streams.

@@ -46,7 +46,10 @@ func (v viewerView) Plots() (all []plot) {
 	d := v.Diagnosis
 	step := max(time.Duration(d.StepS)*time.Second, time.Second)
 	axis := newAxis(d.To, d.To.Truncate(step).Add(step).Sub(d.From.Truncate(step)), step)
-	for _, m := range []measure{freezesMeasure, bitrateMeasure, lossMeasure, roundTripMeasure} {
+	if d.Viewer.Reports { // only the player knows what its screen showed
+		all = append(all, axis.plotOf(freezesMeasure, d.Points))
+	}
+	for _, m := range []measure{bitrateMeasure, lossMeasure, roundTripMeasure} {
 		all = append(all, axis.plotOf(m, d.Points))
 	}
 	return all
