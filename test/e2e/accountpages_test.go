@@ -26,6 +26,7 @@ const pagesKey = "ok_0123456789abcdef0123456789"
 func startPagesAPI(t *testing.T) string {
 	dir, cfg := t.TempDir(), controlconf.Default()
 	cfg.Listen, cfg.InternalListen, cfg.Store = "127.0.0.1:0", "", filepath.Join(dir, "store.db")
+	cfg.Account.Calls, cfg.Account.TokenCalls = 0, 0 // tests create many streams at once
 	cfg.FleetFile, cfg.OperatorKeyFile, cfg.MeterKeyFile = filepath.Join(dir, "fleet.json"), filepath.Join(dir, "keys"), filepath.Join(dir, "keys")
 	fleet := `{"home":"eu","prices_per_gb":{"currency":"EUR","viewers":0.08},"regions":[{"id":"eu","name":"` + strings.Repeat("Westernmost", 9) + `",
 		"origin":{"id":"origin","url":"https://origin.example"},"edges":[{"id":"edge","url":"https://edge.example"}]}]}`
