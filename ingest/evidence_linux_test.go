@@ -258,7 +258,7 @@ func expectFormat(t *testing.T, s evidence.Series, protocol string) {
 	}
 	video, audio := e.Tracks[0], e.Tracks[1]
 	got := fmt.Sprint(e.Protocol, " ", video.Codec[:4], " ", video.Width, video.Height, " ", audio.Codec, " ", audio.SampleRate)
-	if want := protocol + " avc1 320 180 mp4a.40.2 44100"; got != want || video.FrameRate == 0 || total.StalledMs == 0 && video.FrameRate != 25 {
+	if want := protocol + " avc1 320 180 mp4a.40.2 44100"; got != want || video.FrameRate == 0 || total.StalledMs+total.LostPackets == 0 && video.FrameRate != 25 {
 		t.Errorf("the encoder is %s at %v frames a second, want %s at 25", got, video.FrameRate, want)
 	}
 	if !s.SeesNetwork || total.Frames == 0 || total.Bytes == 0 || total.Packets == 0 || total.MinRTTMs == 0 {

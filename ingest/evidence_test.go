@@ -47,7 +47,8 @@ func awaitEvidence(t *testing.T, s *Server, into *evidence.Series, what string, 
 	})
 }
 
-// TestEvidenceOfACamera: a camera that hangs up and is called again stays in one series.
+// TestEvidenceOfACamera: a camera that hangs up and is called again stays in one series. When the ingest hangs up, the
+// series ends, and does not say that the camera has.
 func TestEvidenceOfACamera(t *testing.T) {
 	t.Parallel()
 	s, c := measuring(t), startCamera(t)
@@ -57,7 +58,9 @@ func TestEvidenceOfACamera(t *testing.T) {
 	}
 	var pulling sync.WaitGroup
 	t.Cleanup(pulling.Wait)
-	pulling.Go(func() { s.pull(t.Context(), src) })
+	ctx, stop := context.WithCancel(t.Context())
+	defer stop()
+	pulling.Go(func() { s.pull(ctx, src) })
 	var series evidence.Series
 	awaitEvidence(t, s, &series, "frames", func(total evidence.Sample) bool { return total.Frames > 0 })
 	if e := series.Encoder; e.Protocol != "rtsp" || len(e.Tracks) != 2 || len(e.Warnings) == 0 {
@@ -67,6 +70,12 @@ func TestEvidenceOfACamera(t *testing.T) {
 	awaitEvidence(t, s, &series, "the close", func(total evidence.Sample) bool { return total.Switch == evidence.Closed })
 	if series.Ended {
 		t.Error("the series has ended")
+	}
+	awaitEvidence(t, s, new(evidence.Series), "more frames", func(total evidence.Sample) bool { return total.Frames > 0 })
+	stop()
+	pulling.Wait()
+	if last := s.inputs.Take(time.Now(), evidence.Load{}); len(last) != 1 || !last[0].Ended || last[0].Total().Switch != "" {
+		t.Errorf("at the end: %+v", last)
 	}
 }
 

@@ -240,9 +240,6 @@ func (s *Server) pullOnce(ctx context.Context, src *source) error {
 	if e == nil {
 		return err
 	}
-	if errors.Is(err, errUnwatched) {
-		e.b.input.Rest(time.Now())
-	}
 	e.endedWith(err)
 	return e.why(err)
 }
