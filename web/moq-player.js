@@ -88,6 +88,7 @@ export class MoqPlayer extends PlayerAttributes {
     const { screen } = pipeline;
     screen.captioned = () => this.#showCaptions();
     screen.presented = (pts) => {
+      pipeline.reporter.update();
       this.#tell("frame");
       if (pipeline === this.#pipeline) this.#timed.shown(pts);
     };

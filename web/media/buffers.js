@@ -1,5 +1,7 @@
 // Plays by Media Source Extensions, where there is no WebCodecs: older browsers, and pages that came over plain HTTP.
 
+import { aheadOf } from "./ahead.js";
+
 /** Seconds behind the newest frame: where it plays, from where on it hurries, and from where on it jumps. */
 const BEHIND = 0.4, HURRY = 0.8, JUMP = 1.5;
 
@@ -111,6 +113,16 @@ export class Buffers {
   get behind() {
     const { buffered, currentTime } = this.#video;
     return buffered.length > 0 && !this.#clock ? Math.max(0, buffered.end(buffered.length - 1) - currentTime) * 1000 : 0;
+  }
+
+  /** Frames that the element had and did not show. It does not count those that a seek passes over. */
+  get dropped() {
+    return this.#video.getVideoPlaybackQuality?.().droppedVideoFrames ?? 0;
+  }
+
+  /** How much the element could play from its position, in milliseconds. */
+  get overdue() {
+    return this.waiting ? 0 : aheadOf(this.#video) * 1000;
   }
 
   get audible() {

@@ -4,12 +4,14 @@ import { Pace } from "./pace.js";
 import { Picture } from "./picture.js";
 import { samplesOf } from "./samples.js";
 import { Sound } from "./sound.js";
+import { Unshown } from "./unshown.js";
 
 /** Whether the browser has what it takes. Over plain HTTP it has not. */
 export const works = "VideoDecoder" in globalThis && "AudioDecoder" in globalThis && "AudioWorkletNode" in globalThis;
 
 export class Codecs {
   #pace = new Pace();
+  #unshown = new Unshown();
   #picture;
   #sound;
   #captions;
@@ -24,7 +26,11 @@ export class Codecs {
     this.#captions = captions;
     const decoded = (/** @type {string} */ kind) => (/** @type {number} */ pts) => this.#pace.decoded(performance.now(), pts, kind);
     this.#sound = new Sound(sounds, decoded("sound"));
-    this.#picture = new Picture(canvas, () => this.position, shown, failed, decoded("picture"));
+    const drawn = (/** @type {number} */ pts) => {
+      this.#unshown.shown(performance.now(), pts, this.position ?? pts);
+      shown(pts);
+    };
+    this.#picture = new Picture(canvas, () => this.position, drawn, failed, decoded("picture"));
     this.#timer = setInterval(() => this.steer(), 100);
   }
 
@@ -61,6 +67,16 @@ export class Codecs {
   /** How far behind the newest frame we play, in milliseconds. */
   get behind() {
     return this.#clock ? 0 : this.#pace.target(performance.now());
+  }
+
+  /** Frames that came in time and were not shown. */
+  get dropped() {
+    return this.#unshown.dropped;
+  }
+
+  /** How much video is here and should have been shown, in milliseconds. */
+  get overdue() {
+    return this.#unshown.overdue(this.position);
   }
 
   /** Whether the page may sound. */
@@ -113,6 +129,7 @@ export class Codecs {
   put(rendition, samples) {
     this.#captions?.put(rendition, samples);
     for (const sample of samples) {
+      if (rendition.kind === "video") this.#unshown.put(sample.pts / 1000, this.position);
       if (rendition.kind === "video") this.#picture.put(rendition, sample);
       else this.#sound.put(sample);
     }
@@ -137,6 +154,7 @@ export class Codecs {
   restart() {
     this.#captions?.interrupt();
     this.#pace.restart();
+    this.#unshown.clear();
     this.#sound.clear();
   }
 

@@ -1,5 +1,7 @@
 // Plays a broadcast as HLS in the browser's own video element, where the player can do nothing else.
 
+import { aheadOf } from "../media/ahead.js";
+
 /** Milliseconds for which no relay has to answer until HLS is tried. */
 const UNREACHABLE = 3000;
 
@@ -70,6 +72,7 @@ export class NativeHLS {
   /** @returns {[number, number]} */
   get size() { return [this.#video.videoWidth, this.#video.videoHeight]; }
   get frames() { return this.#video.getVideoPlaybackQuality?.().totalVideoFrames ?? 0; }
+  get dropped() { return this.#video.getVideoPlaybackQuality?.().droppedVideoFrames ?? 0; }
   get audible() { return !this.#video.muted; }
   get currentTime() { return this.#video.currentTime; }
   get seeking() { return this.#video.seeking; }
@@ -85,13 +88,7 @@ export class NativeHLS {
   }
 
   /** Seconds of media that have arrived beyond the position. */
-  get ahead() {
-    const { buffered, currentTime } = this.#video;
-    for (let i = 0; i < buffered.length; i++) {
-      if (buffered.start(i) <= currentTime && currentTime <= buffered.end(i)) return buffered.end(i) - currentTime;
-    }
-    return 0;
-  }
+  get ahead() { return aheadOf(this.#video); }
 
   /** @param {number} volume */
   set volume(volume) {

@@ -3,6 +3,7 @@
 import { audioLabels } from "../media/metadata.js";
 import { Connection } from "../qmux/connection.js";
 import { NativeHLS, needsHLS, playsHLS } from "./hls.js";
+import { Reporter } from "./reporter.js";
 import { decodes, Screen } from "./screen.js";
 import { Seat } from "./seat.js";
 import { videoLabels } from "./settings.js";
@@ -31,6 +32,7 @@ export const NO_STATS = { latency: null, behind: 0, frames: 0, relay: "", transp
 export class Pipeline {
   screen;
   seat;
+  reporter = new Reporter(this, () => this.#reports);
   /** Plays in place of the screen, which is closed then. @type {NativeHLS | null} */
   hls = null;
   /** The name of what the screen plays; "" = it has had no session. */
@@ -71,6 +73,7 @@ export class Pipeline {
 
   close() {
     if (this.closed) return;
+    this.reporter.close();
     this.closed = true;
     this.#closeSeats();
     this.output.close();
@@ -182,7 +185,16 @@ export class Pipeline {
     const fallsBack = playlist && needsHLS({ decodes, state, unreachable, rewound }) && playsHLS(this.#surfaces.video);
     this.#state = fallsBack ? this.#fallBack(playlist).state : state;
     if (this.#state === "offline" && before !== "offline") this.seat.explain(); // a relay announces nothing that the token may not read
+    this.reporter.update(this.#state);
     return this.#state;
+  }
+
+  /** Where to report. HLS can begin before there is a seat, and nobody renews that of a public stream then. */
+  get #reports() {
+    const { seat } = this, stream = this.#options.attribute("stream");
+    if (!this.hls) return seat.reports;
+    const url = seat.reports?.url ?? (stream && seat.reportsURL(stream));
+    return url ? { url, token: seat.token } : null;
   }
 
   /** The state in words. @param {Words} words */
@@ -264,6 +276,7 @@ export class Pipeline {
 
   /** Gives up on Media over QUIC. @param {string} playlist its URL */
   #fallBack(playlist) {
+    this.reporter.quit();
     this.#closeSeats();
     this.screen.close();
     this.#options.timed.fallBack();

@@ -112,6 +112,16 @@ export class Screen {
     return this.#engine.behind;
   }
 
+  /** Frames that the device has failed to show. Another engine counts anew. */
+  get dropped() {
+    return this.#engine.dropped;
+  }
+
+  /** Milliseconds of video that are here and could be on the screen. */
+  get overdue() {
+    return this.#engine.overdue;
+  }
+
   /** Bits a second. */
   get bitrate() {
     return this.#meter.bitrate(performance.now());

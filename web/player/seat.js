@@ -26,6 +26,8 @@ export class Seat {
   name = "";
   /** The URL of the stream's thumbnail; "" = the control API has named none. */
   thumbnail = "";
+  /** Where the player reports; null = it has no seat from an API that takes reports. @type {import("./cmcd.js").Target | null} */
+  reports = null;
   /** @type {import("./state.js").Obstacle | null} */
   obstacle = null;
   /** @type {import("./state.js").Denial | null} */
@@ -53,6 +55,11 @@ export class Seat {
   /** The newest session, and when it began; null: there is none. */
   get session() {
     return this.#link && !this.#link.signal.aborted ? { transport: this.#link.transport, since: this.#linked } : null;
+  }
+
+  /** The page's token, or its newest successor; "" = the page has given none. */
+  get token() {
+    return this.#pass.token;
   }
 
   get relays() {
@@ -90,6 +97,7 @@ export class Seat {
     if (!this.session || !this.#chooser || !this.#direct && !sameSeat(this.#pass.token, pass.token)) return false;
     this.#pass = pass;
     if (this.#direct) this.#direct.token = pass.token;
+    if (this.reports) this.reports.token = pass.token;
     this.denial = null;
     this.#asked = -Infinity;
     this.#chooser.setToken(pass.token);
@@ -110,17 +118,28 @@ export class Seat {
     this.denial = denial ?? this.denial;
   }
 
+  /** @param {string} stream its id */
+  reportsURL(stream) {
+    return new URL(`v1/play/${encodeURIComponent(stream)}/reports`, this.#apiURL).href;
+  }
+
+  get #apiURL() {
+    return new URL(this.#options.attribute("api") ?? "/", location.href).href;
+  }
+
   async #byAPI() {
-    const { attribute } = this.#options, api = new API(new URL(attribute("api") ?? "/", location.href).href);
+    const { attribute } = this.#options, api = new API(this.#apiURL);
     const descriptor = await this.#pass.seat(api, attribute("stream") ?? "", { signal: this.#over.signal, waiting: (place) => this.#wait(place) });
     this.name = attribute("stream") || (descriptor.stream ?? "");
     this.thumbnail = /** @type {{ thumbnail?: string }} */ (descriptor).thumbnail ?? "";
+    this.reports = "reports" in descriptor ? { url: this.reportsURL(this.name), token: "" } : null;
     this.#renewed(descriptor.token ?? "");
     return new Chooser(descriptor, { api, webSocket: this.#sockets, play: (link) => this.#play(link, descriptor.broadcast) });
   }
 
   /** Keeps the successor of a token that the page has given. @param {string} token */
   #renewed(token) {
+    if (this.reports) this.reports.token = token;
     if (this.#over.signal.aborted || !this.#pass.keep(token)) return;
     this.#options.tell("token", { token });
   }

@@ -23,6 +23,10 @@ export class Buffers {
     cushion(buffer: number, reserve: number): void;
     get position(): number;
     get behind(): number;
+    /** Frames that the element had and did not show. It does not count those that a seek passes over. */
+    get dropped(): number;
+    /** How much the element could play from its position, in milliseconds. */
+    get overdue(): number;
     get audible(): boolean;
     /** @param {number} volume */
     set volume(volume: number);

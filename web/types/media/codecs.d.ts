@@ -22,6 +22,10 @@ export class Codecs {
     get position(): number;
     /** How far behind the newest frame we play, in milliseconds. */
     get behind(): number;
+    /** Frames that came in time and were not shown. */
+    get dropped(): number;
+    /** How much video is here and should have been shown, in milliseconds. */
+    get overdue(): number;
     /** Whether the page may sound. */
     get audible(): boolean;
     /** @param {number} volume 0 to 1 */

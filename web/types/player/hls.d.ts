@@ -23,6 +23,7 @@ export class NativeHLS {
     /** @returns {[number, number]} */
     get size(): [number, number];
     get frames(): number;
+    get dropped(): number;
     get audible(): boolean;
     get currentTime(): number;
     get seeking(): boolean;

@@ -28,6 +28,7 @@ export class Pipeline {
     }, options: Options);
     screen: Screen;
     seat: Seat;
+    reporter: Reporter;
     /** Plays in place of the screen, which is closed then. @type {NativeHLS | null} */
     hls: NativeHLS | null;
     /** The name of what the screen plays; "" = it has had no session. */
@@ -140,4 +141,5 @@ export type Options = {
 };
 import { Screen } from "./screen.js";
 import { Seat } from "./seat.js";
+import { Reporter } from "./reporter.js";
 import { NativeHLS } from "./hls.js";

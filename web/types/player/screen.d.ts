@@ -40,6 +40,10 @@ export class Screen {
     /** Milliseconds from the source to the screen; null: unknown. */
     get latency(): number;
     get behind(): number;
+    /** Frames that the device has failed to show. Another engine counts anew. */
+    get dropped(): number;
+    /** Milliseconds of video that are here and could be on the screen. */
+    get overdue(): number;
     /** Bits a second. */
     get bitrate(): number;
     /** The size of the picture; zeros before the first. @returns {[number, number]} */

@@ -13,6 +13,8 @@ export class Seat {
     name: string;
     /** The URL of the stream's thumbnail; "" = the control API has named none. */
     thumbnail: string;
+    /** Where the player reports; null = it has no seat from an API that takes reports. @type {import("./cmcd.js").Target | null} */
+    reports: import("./cmcd.js").Target | null;
     /** @type {import("./state.js").Obstacle | null} */
     obstacle: import("./state.js").Obstacle | null;
     /** @type {import("./state.js").Denial | null} */
@@ -27,6 +29,8 @@ export class Seat {
         transport: WebTransport;
         since: number;
     };
+    /** The page's token, or its newest successor; "" = the page has given none. */
+    get token(): string;
     get relays(): import("../chooser/relays.js").Relay[];
     /** Takes a seat and plays, again and again, until close. */
     run(): Promise<void>;
@@ -35,6 +39,8 @@ export class Seat {
     close(): void;
     /** Asks the relay of src why nothing comes, unless it was asked a moment ago. */
     explain(): Promise<void>;
+    /** @param {string} stream its id */
+    reportsURL(stream: string): string;
     #private;
 }
 export type Link = import("../chooser/link.js").Link;
