@@ -96,6 +96,11 @@ const operations = {
 	async show({ page }) {
 		await window(pages.get(page), "normal");
 	},
+	// throttle makes the page's main thread so many times slower.
+	async throttle({ page, limit }) {
+		const p = pages.get(page);
+		await p._connection.toImpl(p).delegate._mainFrameSession._client.send("Emulation.setCPUThrottlingRate", { rate: limit });
+	},
 	// memory is what all processes of the browser take, in bytes.
 	async memory() {
 		const session = await browser.newBrowserCDPSession();

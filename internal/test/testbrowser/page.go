@@ -128,6 +128,12 @@ func (p Page) Hide(t *testing.T, on bool) {
 	p.must(t, request{Op: map[bool]string{true: "hide", false: "show"}[on]}, nil)
 }
 
+// Throttle makes the page's main thread a number of times slower; 1 ends that.
+func (p Page) Throttle(t *testing.T, times int64) {
+	t.Helper()
+	p.must(t, request{Op: "throttle", Limit: times}, nil)
+}
+
 // CollectGarbage runs Chromium's garbage collector on the page.
 func (p Page) CollectGarbage(t *testing.T) {
 	t.Helper()
