@@ -89,6 +89,17 @@ var cases = []struct {
 		kill(s.edge, s.session)
 		freeze(s.player)
 	}, "good", "relay edge-7"},
+	{"an edge that dies before it has said that its viewer reads a rendition", func(s *scene) {
+		_, _, atEdge := s.addTranscoder()
+		kill(atEdge, s.session)
+		s.session.Samples = s.session.Samples[:1]
+		s.session.Samples[0].Transcoded = false
+		freeze(s.player)
+	}, "good", "relay edge-7"},
+	{"a burst after a stall, which the viewer's connection takes a while to carry", func(s *scene) {
+		freeze(s.edge)
+		s.session.Samples[faulty+1].WaitedMs, s.player.Samples = 2000, nil
+	}, "link origin-7 edge-7", "link origin-7 edge-7"},
 	{"an origin that reports nothing", func(s *scene) {
 		s.origin.Samples = nil
 		freeze(s.edge, s.player)

@@ -117,13 +117,11 @@ func sessionHarm(s evidence.Sample) int64 {
 	return s.WaitedMs
 }
 
-// reads reports whether a session got the broadcast of a relay's series in a span: the source, or its transcoded renditions.
+// reads reports whether a session may have got the broadcast of a relay's series in a span. One that read transcoded video also
+// got the source's audio.
 func reads(session, edge *evidence.Series, in span) bool {
 	samples := during(session, in.widened())
-	if len(samples) == 0 {
-		samples = session.Samples[len(session.Samples)-1:]
-	}
-	return sum(samples).Transcoded || !edge.Samples[0].Transcoded
+	return len(samples) == 0 || sum(samples).Transcoded || !edge.Samples[0].Transcoded
 }
 
 // servers returns the series of the relays or HLS servers that delivered to the viewer in a span. adjacent is false if those are
@@ -159,7 +157,7 @@ func (v viewer) blame(at stall) cause {
 	server, session := look(v.now, servers, in), look(v.now, v.sessions, in)
 	harm := max(screenHarm(sample), sessionHarm(sample))
 	switch {
-	case explains(server.signs.StalledMs, harm) && at.series.Observer == evidence.Player:
+	case explains(server.signs.StalledMs, harm): // the burst after a stall also makes a session wait
 		return v.path.trace(v.now, server.worst)
 	case explains(server.signs.PausedMs, harm):
 		return cause{reason: overloaded, at: server.series}

@@ -29,7 +29,11 @@ func (w wording) name(s *evidence.Series) string {
 	case evidence.HLS:
 		kind, article = "HLS server", "the"
 	}
-	if w.q.Operator && s.Node != "" {
+	switch {
+	case !w.q.Operator || s.Node == "":
+	case s.Node == string(s.Observer): // as "moqmesh up" names its ingest and HLS server
+		return "the " + kind
+	default:
 		return "the " + kind + " " + s.Node
 	}
 	if region := w.q.region(s.Node); region != "" {

@@ -49,10 +49,11 @@ func (m *StallMeter) Advance(now time.Time, reached time.Duration, frames int) {
 	}
 }
 
-// learnInterval follows the track's frame rate. Once the track is steady, one long gap moves it only a little.
+// learnInterval follows the track's frame rate. Once the track is steady, it takes about a hundred late frames to lengthen the
+// buffer, so that a fault does not pass for a lower frame rate.
 func (m *StallMeter) learnInterval(interval time.Duration, frames int) {
 	if m.Steady() {
-		m.interval += (min(interval, 2*m.interval+time.Millisecond) - m.interval) / 8
+		m.interval += (min(interval, 2*m.interval+time.Millisecond) - m.interval) / 64
 		return
 	}
 	if interval > maxFrameInterval {
