@@ -79,7 +79,7 @@ func TestAWeekOfSessions(t *testing.T) {
 		}
 		r.add(id, fleetOf(r.now, 60, encoder)...)
 		for n := range perHour {
-			end := r.now.Add(-time.Duration(random.Int64N(int64(time.Hour-finalAfter)))) // none expires before the last sweep
+			end := r.now.Add(-time.Duration(random.Int64N(int64(time.Hour - finalAfter)))) // none expires before the last sweep
 			subject = fmt.Sprintf("vw_public_%016x", random.Uint64())
 			if n%10 == 0 {
 				lossy++
