@@ -1,6 +1,7 @@
 package control
 
 import (
+	"cmp"
 	"context"
 	"errors"
 	"fmt"
@@ -250,18 +251,21 @@ func (d *livePages) ViewerDiagnosis(ctx context.Context, id, subject string, las
 		return nil, nil
 	}
 	return caches.viewer.get(ctx, fmt.Sprint(id, " ", last, " ", subject), func(ctx context.Context, at time.Time) (*apitypes.ViewerDiagnosis, error) {
-		q := d.question(ctx, at, last)
-		if last == 0 {
-			found, _, err := d.answers.Viewers(ctx, id, d.question(ctx, at, quality.Keep), quality.Filter{Subject: subject, Limit: 1})
-			if err != nil || len(found) == 0 {
-				return nil, err
-			}
-			q.From, q.To = found[0].FirstSeen.Add(-time.Second), found[0].LastSeen.Add(time.Second) // these are rounded
-		}
+		q := d.question(ctx, at, cmp.Or(last, quality.Keep))
 		answer, err := d.answers.Viewer(ctx, id, subject, q)
 		if err != nil || answer.Verdict == apitypes.VerdictNoData {
 			return nil, err
 		}
+		if last != 0 {
+			return &answer, nil
+		}
+		// Only the charts get the shorter period. A viewer may have watched on after the last samples that have arrived.
+		q.From, q.To = answer.Viewer.FirstSeen, answer.Viewer.LastSeen.Add(time.Second)
+		visits, err := d.answers.Viewer(ctx, id, subject, q)
+		if err != nil {
+			return nil, err
+		}
+		answer.From, answer.To, answer.StepS, answer.Points = visits.From, visits.To, visits.StepS, visits.Points
 		return &answer, nil
 	})
 }

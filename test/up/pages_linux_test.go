@@ -50,8 +50,9 @@ func TestOnlyThePages(t *testing.T) {
 
 	const player = `document.querySelector("moq-player")`
 	viewer := b.OpenURL(t, "viewer", link)
-	viewer.Become(t, player+`.stats?.frames > 60 && document.title.startsWith("town hall")`)
+	viewer.Become(t, `document.title.startsWith("town hall")`)
 	viewer.Screenshot(t, "watch")
+	viewer.Become(t, player+`.stats?.frames > 60`)
 	click("#stream")
 	p.Become(t, find("#encoder")+`?.innerText.includes("H.264") === true`)
 
