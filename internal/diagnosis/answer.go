@@ -14,7 +14,6 @@ const maxFindings = 100
 // answer sums up the faults of a period. good is the summary if there are none.
 func answer(q Question, measured bool, found []fault, good string) apitypes.Answer {
 	a := apitypes.Answer{From: q.From.UTC(), To: q.To.UTC(), Findings: []apitypes.Finding{}}
-	found = joined(found)
 	switch {
 	case len(found) == 0 && !measured:
 		a.Verdict, a.Summary = apitypes.VerdictNoData, "Nothing was measured in this period."

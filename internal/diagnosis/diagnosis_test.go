@@ -19,6 +19,28 @@ var cases = []struct {
 }{
 	{"nothing", func(*scene) {}, "good", "good"},
 	{"a hiccup that the player's buffer hides", func(s *scene) { at(s.edge).StalledMs = 200 }, "good", "good"},
+	{"jitter in every sample", func(s *scene) {
+		for i := range s.edge.Samples {
+			s.edge.Samples[i].StalledMs = 60
+		}
+	}, "good", "good"},
+	{"a link, behind an origin with a hiccup", func(s *scene) {
+		at(s.origin).StalledMs = 300
+		freeze(s.edge, s.player)
+	}, "link origin-7 edge-7", "link origin-7 edge-7"},
+	{"the end of a link's stall, behind an origin with a hiccup", func(s *scene) {
+		freeze(s.edge, s.player)
+		s.edge.Samples[faulty+1].StalledMs, s.origin.Samples[faulty+1].StalledMs = 800, 200
+	}, "link origin-7 edge-7", "link origin-7 edge-7"},
+	{"a device, behind an edge with a hiccup", func(s *scene) {
+		at(s.edge).StalledMs = 30
+		s.player.Samples[faulty-1].StalledMs, s.player.Samples[faulty-1].BufferedStallMs = 500, 500
+		at(s.player).StalledMs, at(s.player).BufferedStallMs = 3000, 3000
+	}, "good", "viewer_device"},
+	{"a slow transcoder whose input has a hiccup", func(s *scene) {
+		worker, _, _ := s.addTranscoder()
+		at(worker).StalledMs, at(worker).DroppedGroups = 75, 4
+	}, "transcoder worker-7", "good"},
 	{"loss that does no harm", func(s *scene) { at(s.session).LostPackets = 100 }, "good", "good"},
 	{"a link that stalls for less than the player's buffer", func(s *scene) { freeze(s.edge) }, "link origin-7 edge-7", "good"},
 	{"an encoder that hangs", func(s *scene) { freeze(s.ingest, s.origin, s.edge, s.player) }, "encoder ingest-7", "encoder ingest-7"},

@@ -82,21 +82,18 @@ type fault struct {
 // harmMs returns the most that any observer has suffered.
 func (f fault) harmMs() int64 { return slices.Max(slices.Collect(maps.Values(f.harm))) }
 
-// faults returns a fault for each harmful sample of a series in a span. Harmful samples in a row count only if their harm
-// adds up to minHarmMs.
+// faults returns a fault for each sample of a series in a span that has a part in harm of at least minHarmMs.
 func faults(s *evidence.Series, in span, minHarmMs int64, harm func(evidence.Sample) int64, blame func(stall) cause) (found []fault) {
+	harmful := func(i int) bool { return harm(s.Samples[i]) > 0 && stall{s, i}.harmAround(harm) >= minHarmMs }
 	next, end := indexes(s, in)
 	for next < end {
-		first, total := next, int64(0)
-		for next < end && harm(s.Samples[next]) > 0 {
-			total += harm(s.Samples[next])
+		first := next
+		for next < end && harmful(next) {
 			next++
 		}
-		if total >= minHarmMs {
-			for i, c := range causes(s, first, next, blame) {
-				sample := s.Samples[first+i]
-				found = append(found, fault{c, spanOf(sample), map[*evidence.Series]int64{s: harm(sample)}})
-			}
+		for i, c := range causes(s, first, next, harm, blame) {
+			sample := s.Samples[first+i]
+			found = append(found, fault{c, spanOf(sample), map[*evidence.Series]int64{s: harm(sample)}})
 		}
 		next++
 	}
@@ -105,11 +102,11 @@ func faults(s *evidence.Series, in span, minHarmMs int64, harm func(evidence.Sam
 
 // causes returns those of harmful samples in a row. A stall that goes on keeps its cause when the evidence for it ends, as it
 // does when the relay before has given up the connection.
-func causes(s *evidence.Series, first, end int, blame func(stall) cause) []cause {
+func causes(s *evidence.Series, first, end int, harm func(evidence.Sample) int64, blame func(stall) cause) []cause {
 	all := make([]cause, end-first)
 	proven := false // the cause before is known from its own evidence
 	for i := range all {
-		all[i] = blame(stall{s, first + i})
+		all[i] = blame(stall{s, first + centreOf(s.Samples[first:end], i, harm)})
 		goesOn := i > 0 && all[i-1].known() && (proven || stalledThroughout(s.Samples[first+i-1]))
 		proven = all[i].known()
 		if !proven && goesOn {
@@ -120,6 +117,17 @@ func causes(s *evidence.Series, first, end int, blame func(stall) cause) []cause
 		all[0] = all[1]
 	}
 	return all
+}
+
+// centreOf returns the index of the sample by which another is judged. One with less than half the harm of its neighbour has only
+// the start or the end of that stall, which any hiccup upstream would seem to explain.
+func centreOf(samples []evidence.Sample, i int, harm func(evidence.Sample) int64) int {
+	for _, neighbour := range []int{i - 1, i + 1} {
+		if neighbour >= 0 && neighbour < len(samples) && harm(samples[neighbour]) > 2*harm(samples[i]) {
+			return neighbour
+		}
+	}
+	return i
 }
 
 // joined merges the faults that have one cause and touch each other. It returns them oldest first.
@@ -139,4 +147,13 @@ func joined(all []fault) (out []fault) {
 		}
 	}
 	return out
+}
+
+// withoutMinor leaves out the faults that are too small to count on their own, if there are others.
+func withoutMinor(all []fault, minHarmMs int64) []fault {
+	major := slices.DeleteFunc(slices.Clone(all), func(f fault) bool { return f.harmMs() < minHarmMs })
+	if len(major) == 0 {
+		return all
+	}
+	return major
 }

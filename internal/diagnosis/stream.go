@@ -20,6 +20,7 @@ func (p *Path) Stream(q Question) apitypes.Answer {
 	for _, s := range p.all {
 		found = append(found, p.faultsAt(q.Now, s, q.period())...)
 	}
+	found = withoutMinor(joined(found), minFleetHarmMs)
 	return answer(q, measured(p.all, q.period()), found, "The stream reached every relay in time.")
 }
 
@@ -55,7 +56,7 @@ func fleetHarm(s *evidence.Series, sample evidence.Sample) int64 {
 // burst after a stall.
 func (p *Path) blameLoad(now time.Time, at stall) cause {
 	around := look(now, []*evidence.Series{at.series}, spanOf(at.sample()))
-	if at.series.Observer == evidence.Transcoder && around.signs.StalledMs > 0 {
+	if at.series.Observer == evidence.Transcoder && around.signs.StalledMs >= minFleetHarmMs {
 		return p.trace(now, around.worst)
 	}
 	return cause{reason: overloaded, at: at.series}

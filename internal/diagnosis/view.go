@@ -63,6 +63,14 @@ type stall struct {
 
 func (s stall) sample() evidence.Sample { return s.series.Samples[s.index] }
 
+// harmAround returns the harm of the sample and of those that it touches, since a stall can lie across several.
+func (s stall) harmAround(harm func(evidence.Sample) int64) (ms int64) {
+	for _, sample := range during(s.series, spanOf(s.sample()).widened()) {
+		ms += harm(sample)
+	}
+	return ms
+}
+
 // view is what some series, which stand at one point of the path, have measured in a span.
 type view struct {
 	// series is the one with the longest stall, or else the last one with a sample; nil = none has any.
@@ -130,7 +138,7 @@ func (v *view) noteSilence(now time.Time, s *evidence.Series, in span) {
 // explains reports whether a hold-up further upstream is long enough to have caused a stall. Players have different buffers,
 // and wait for a key frame after a stall, so the two need not be equal.
 func explains(upstreamMs, stalledMs int64) bool {
-	return upstreamMs > 0 && 3*(upstreamMs+evidence.JitterBuffer.Milliseconds()) >= stalledMs
+	return upstreamMs > 0 && 2*upstreamMs+evidence.JitterBuffer.Milliseconds() >= stalledMs
 }
 
 // stalledThroughout reports whether a stall has filled a sample, and so goes on from the one before into the one after.

@@ -52,6 +52,7 @@ func (p *Path) Viewer(q Question, series []evidence.Series) apitypes.Answer {
 	for _, s := range v.sessions {
 		found = append(found, v.sessionFaults(s, q.period())...)
 	}
+	found = withoutMinor(joined(found), minViewerHarmMs)
 	good := "The relay delivered the stream in time. The player did not report."
 	if measured(v.players, q.period()) {
 		good = "The video played without a freeze."
@@ -149,13 +150,13 @@ func (v viewer) servers(at *evidence.Series, in span) (found []*evidence.Series,
 
 // blame returns the cause of a harmful sample of a player or session.
 func (v viewer) blame(at stall) cause {
-	sample, in := at.sample(), spanOf(at.sample())
+	in := spanOf(at.sample())
 	if at.series.Transport == transportHLS {
 		in.from -= hlsLagMs
 	}
 	servers, adjacent := v.servers(at.series, in)
 	server, session := look(v.now, servers, in), look(v.now, v.sessions, in)
-	harm := max(screenHarm(sample), sessionHarm(sample))
+	harm := max(at.harmAround(screenHarm), at.harmAround(sessionHarm))
 	switch {
 	case explains(server.signs.StalledMs, harm): // the burst after a stall also makes a session wait
 		return v.path.trace(v.now, server.worst)
