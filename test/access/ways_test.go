@@ -135,6 +135,7 @@ func (t *trial) try() error {
 	}
 	announced, list := strings.Split(get(t.relay+"/announced?jwt="+c.jwt, ""), "\n"), get(t.archive+"/recordings", c.jwt)
 	var work sync.WaitGroup
+	work.Go(t.tryReports)
 	for _, a := range t.accounts {
 		for _, s := range a.shows {
 			work.Go(func() { t.tryLive(s, announced) })
