@@ -48,6 +48,20 @@ var cases = []struct {
 		freeze(s.ingest, s.origin, s.edge, s.player)
 		at(s.ingest).LostPackets = 200
 	}, "uplink ingest-7", "uplink ingest-7"},
+	{"an uplink that loses frames, at which a decoder freezes", func(s *scene) {
+		s.loseFrames()
+		freeze(s.player)
+		at(s.player).BufferedStallMs = 3000
+	}, "uplink ingest-7", "uplink ingest-7"},
+	{"an uplink that loses frames, at which a transcoder freezes", func(s *scene) {
+		s.loseFrames()
+		_, atOrigin, atEdge := s.addTranscoder()
+		freeze(atOrigin, atEdge, s.player)
+	}, "uplink ingest-7", "uplink ingest-7"},
+	{"a device, behind an uplink whose losses are repaired", func(s *scene) {
+		s.loseFrames()
+		at(s.ingest).Frames, at(s.player).DroppedFrames = 149, 90
+	}, "good", "viewer_device"},
 	{"a cut uplink, whose loss shows only afterwards", func(s *scene) {
 		freeze(s.ingest, s.origin, s.edge, s.player)
 		s.ingest.Samples[faulty+1].StalledMs, s.ingest.Samples[faulty+1].Packets = 5000, 0

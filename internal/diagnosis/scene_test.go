@@ -64,6 +64,12 @@ func (s *scene) addTranscoder() (worker, atOrigin, atEdge *evidence.Series) {
 	return worker, atOrigin, atEdge
 }
 
+// loseFrames has the uplink lose a second of video, and deliver the rest in time.
+func (s *scene) loseFrames() {
+	s.ingest.Encoder = &evidence.Encoder{Protocol: "srt", Tracks: []evidence.EncoderTrack{{Kind: "video", FrameRate: 30}}}
+	at(s.ingest).Frames, at(s.ingest).LostPackets = 120, 200
+}
+
 // split returns the series of the stream and of the viewer.
 func (s *scene) split() (stream, viewer []evidence.Series) {
 	for _, series := range append([]*evidence.Series{s.ingest, s.origin, s.edge, s.session, s.player}, s.others...) {

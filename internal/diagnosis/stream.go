@@ -33,7 +33,10 @@ func (p *Path) faultsAt(now time.Time, s *evidence.Series, in span) []fault {
 		return fleetHarm(s, sample)
 	}
 	return faults(s, in, minFleetHarmMs, harm, func(at stall) cause {
-		if sample := at.sample(); sample.StalledMs == 0 || !explains(sample.StalledMs, fleetHarm(s, sample)) {
+		if s.Observer == evidence.Ingest && at.sample().Lossy() {
+			return blameSource(at)
+		}
+		if sample := at.sample(); !explains(sample.StalledMs, fleetHarm(s, sample)) {
 			return p.blameLoad(now, at)
 		}
 		return p.trace(now, at)
@@ -42,7 +45,7 @@ func (p *Path) faultsAt(now time.Time, s *evidence.Series, in span) []fault {
 
 // fleetHarm returns for how long a sample shows that viewers behind its observer went without video.
 func fleetHarm(s *evidence.Series, sample evidence.Sample) int64 {
-	harm := max(sample.StalledMs, sample.PausedMs-evidence.JitterBuffer.Milliseconds())
+	harm := max(sample.StalledMs, sample.PausedMs-evidence.JitterBuffer.Milliseconds(), lostVideoMs(s, sample))
 	if s.Observer == evidence.Transcoder {
 		harm = max(harm, sample.DroppedGroups*groupMs)
 	}
@@ -65,7 +68,7 @@ func (p *Path) blameLoad(now time.Time, at stall) cause {
 // stoodBy reports whether another encoder was sending the broadcast well while one had a stall. If viewers depended on the stalled
 // one, relays have the stall too, and trace it back.
 func (p *Path) stoodBy(now time.Time, s *evidence.Series, sample evidence.Sample) bool {
-	if sample.StalledMs == 0 {
+	if !sample.Troubled() {
 		return false
 	}
 	for _, other := range p.sources(s.Path, false) {

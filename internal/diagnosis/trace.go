@@ -22,7 +22,11 @@ func (p *Path) trace(now time.Time, at stall) cause {
 			if ingest := abandoned(candidates, spanOf(sample)); ingest != nil {
 				return cause{reason: lateEncoder, at: ingest}
 			}
-			return blameHop(at, up, adjacent)
+			c := blameHop(at, up, adjacent)
+			if c.reason == overloaded && !up.signs.Overloaded() && up.signs.DroppedGroups == 0 && c.at.Observer == evidence.Transcoder {
+				return p.blameDamage(spanOf(sample), c)
+			}
+			return c
 		}
 		at = up.worst
 	}

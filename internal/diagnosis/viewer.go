@@ -150,6 +150,15 @@ func (v viewer) servers(at *evidence.Series, in span) (found []*evidence.Series,
 
 // blame returns the cause of a harmful sample of a player or session.
 func (v viewer) blame(at stall) cause {
+	c := v.locate(at)
+	if c.reason == slowDevice {
+		return v.path.blameDamage(spanOf(at.sample()), c)
+	}
+	return c
+}
+
+// locate finds the cause of a harmful sample, supposing that the video which arrived could be decoded.
+func (v viewer) locate(at stall) cause {
 	in := spanOf(at.sample())
 	if at.series.Transport == transportHLS {
 		in.from -= hlsLagMs

@@ -156,6 +156,7 @@ func (w wording) measurements(s *evidence.Series) []string {
 		direction = "to the viewer"
 	}
 	add(found.StalledMs > 0, "%s was without video for %s", name, duration(found.StalledMs))
+	add(lostVideoMs(s, found) >= minFleetHarmMs, "%s of video never arrived", duration(lostVideoMs(s, found)))
 	add(found.Lossy(), "%.0f %% of the packets %s were lost", 100*found.Loss(), direction)
 	add(found.Queueing(), "the round trip rose from %d to %d ms", found.MinRTTMs, found.RTTMs)
 	add(found.WaitedMs > 0, "the connection %s held data up for %s", direction, duration(found.WaitedMs))
