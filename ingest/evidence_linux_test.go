@@ -120,7 +120,8 @@ func (s *show) forward(client net.Conn, server string) {
 
 func (s *show) overUDP(server string) string {
 	var err error
-	if s.udp, err = udpproxy.Listen(udpproxy.Config{Server: server, Up: goodLine, Down: goodLine}); err != nil {
+	s.udp, err = udpproxy.Listen(udpproxy.Config{Server: server, Up: goodLine, Down: goodLine})
+	if err != nil {
 		s.t.Fatal(err)
 	}
 	go func() { _ = s.udp.Run(s.t.Context()) }()

@@ -47,7 +47,8 @@ func newArriving(t *testing.T, hops ...uint64) *arriving {
 	a.from.SetConnection(a.conn)
 	a.from.Announce(a.now, "cam", a.source, route.Route{Hops: hops, Warm: 5, Cold: 5})
 	var err error
-	if a.b, _, err = a.o.Find("cam", Reader{}); err != nil {
+	a.b, _, err = a.o.Find("cam", Reader{})
+	if err != nil {
 		t.Fatal(err)
 	}
 	return a
