@@ -59,7 +59,7 @@ lint: $(QUIC) linter ## static checks: .golangci.yml for all Go, and more for ne
 	@$(TEST) -tags lint ./test/lint $(REPORT)
 
 e2e: programs ## our programs together, in browsers, and against earlier releases
-	@$(PROCESS_TEST) -tags e2e $(or $(PKG),$(addprefix ./test/,e2e fleet up year noisy access control compat release kubernetes matrix long/...)) $(REPORT)
+	@$(PROCESS_TEST) -tags e2e $(or $(PKG),$(addprefix ./test/,e2e fleet up year noisy diagnosis access control compat release kubernetes matrix long/...)) $(REPORT)
 
 interop: programs ## with other people's programs, which interop/install installs
 	@$(PROCESS_TEST) -tags interop $(or $(PKG),./interop ./interop/openapi ./interop/shaka) $(REPORT)
