@@ -52,9 +52,11 @@ var timeouts = []error{
 }
 
 // endedWith notes the error that has ended the encoder's connection. Only [receiveSRT] ends without one, at a timeout.
-// If the ingest has ended it, as it does when it stops, the series ends without a word against the encoder.
+// If the ingest has ended it, as it does when it stops or the broadcast is refused, the series ends without a word against
+// the encoder.
 func (e *encoder) endedWith(err error) {
-	if errors.Is(err, context.Canceled) || errors.Is(err, net.ErrClosed) || errors.Is(err, errUnwatched) {
+	refused := e.b.up.b.Err() != nil // RTMP is then interrupted by a deadline, which looks like a timeout
+	if refused || errors.Is(err, context.Canceled) || errors.Is(err, net.ErrClosed) || errors.Is(err, errUnwatched) {
 		_ = e.with(func(*media.Writer) error { // the series of one that has been replaced goes on
 			e.b.input.Rest(time.Now())
 			return nil

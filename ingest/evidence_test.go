@@ -2,6 +2,7 @@ package ingest
 
 import (
 	"context"
+	"os"
 	"sync"
 	"testing"
 	"time"
@@ -74,6 +75,32 @@ func TestEvidenceOfACamera(t *testing.T) {
 	awaitEvidence(t, s, new(evidence.Series), "more frames", func(total evidence.Sample) bool { return total.Frames > 0 })
 	stop()
 	pulling.Wait()
+	if last := s.inputs.Take(time.Now(), evidence.Load{}); len(last) != 1 || !last[0].Ended || last[0].Total().Switch != "" {
+		t.Errorf("at the end: %+v", last)
+	}
+}
+
+// TestEvidenceOfARevokedKey: an encoder that is sent away has neither closed nor lost its connection.
+func TestEvidenceOfARevokedKey(t *testing.T) {
+	t.Parallel()
+	s := measuring(t)
+	e, err := s.open(t.Context(), "cam", "", 0, host(1), func() {})
+	if err != nil {
+		t.Fatal(err)
+	}
+	arrivesOver(e, new(gauge.Datagrams))
+	video := newRTMPTracks(e)
+	if err := video.takeVideo(0, flvPacket{codec: "avc1", config: true, data: []byte(avcC)}); err != nil {
+		t.Fatal(err)
+	}
+	for i := range 20 {
+		if err := video.takeVideo(time.Duration(i)*200*time.Millisecond, flvPacket{codec: "avc1", data: []byte(idr(1))}); err != nil {
+			t.Fatal(err)
+		}
+	}
+	e.b.up.b.Close(errKey)
+	e.endedWith(os.ErrDeadlineExceeded)
+	s.leave(e)
 	if last := s.inputs.Take(time.Now(), evidence.Load{}); len(last) != 1 || !last[0].Ended || last[0].Total().Switch != "" {
 		t.Errorf("at the end: %+v", last)
 	}
