@@ -80,6 +80,8 @@ func (c *evidenceCarrier) keepFetching(ctx context.Context) {
 			failed = 0
 			c.failures.Note(failure, c.watch.relay.URL, nil)
 		case hasStatus(err, http.StatusNotFound):
+			failed = 0
+			c.failures.Note(failure, c.watch.relay.URL, nil)
 			_ = timing.Sleep(ctx, olderRelayWait)
 		default:
 			failed++
@@ -135,11 +137,15 @@ func (c *evidenceCarrier) keepUploading(ctx context.Context) {
 func (c *evidenceCarrier) uploadAll(ctx context.Context) bool {
 	for part := c.queue.take(); part.len() > 0; part = c.queue.take() {
 		err := c.upload(ctx, part.all())
-		if ctx.Err() == nil && !hasStatus(err, http.StatusNotFound) { // an API up to 0.4.0 lacks the call
+		olderAPI := hasStatus(err, http.StatusNotFound) // up to 0.4.0 it lacks the call, which is no failure
+		if olderAPI {
+			err = nil
+		}
+		if ctx.Err() == nil {
 			c.failures.Note("evidence not uploaded", c.path, err)
 		}
 		switch {
-		case isRefusedForGood(err), hasStatus(err, http.StatusNotFound):
+		case olderAPI, isRefusedForGood(err):
 			c.queue.dropped.Add(uint64(part.len()))
 		case err != nil:
 			c.queue.putBack(part)

@@ -131,8 +131,11 @@ func TestOlderReleasesAreNoFailure(t *testing.T) {
 	for name, relay := range map[string]admin.Relay{"API": new(measuringRelay), "relay": new(fakeRelay)} {
 		synctest.Test(t, func(t *testing.T) {
 			f := &evidenceFleet{t: t, relay: relay}
-			f.answer(404, 404)
-			m := f.carry(func() { time.Sleep(time.Minute) })
+			m := f.carry(func() {
+				time.Sleep(10 * time.Second) // the APIs are down at first
+				f.answer(404, 404)
+				time.Sleep(50 * time.Second)
+			})
 			if failing, _ := m.failures.Count(""); failing > 0 || m.evidence.queue.bytes > 0 || name == "relay" && f.asked > 4 {
 				t.Errorf("an older %s: %d tasks fail, %d bytes wait, %d requests", name, failing, m.evidence.queue.bytes, f.asked)
 			}
