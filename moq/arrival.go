@@ -59,7 +59,7 @@ type arrivals struct {
 	match  func(path string) bool       // nil = nothing is measured; guarded by Origin.mu
 	gauges map[*Broadcast]*arrivalGauge // guarded by Origin.mu
 
-	measuring sync.Mutex // guards lastID and the gauges' contents; locked before Origin.mu
+	measuring sync.Mutex // guards lastID and the gauges' contents; locked before all other locks
 	lastID    uint64
 }
 

@@ -31,4 +31,6 @@
 // Origin.mu guards routes and names. It is taken after Origin.moving and is never held together with the others: what a
 // change of route does to a broadcast is queued in Origin.moves. A [Source] is called with no lock but Origin.moving.
 // The exception is its optional method Below, which is called with Origin.mu and must take no lock.
+//
+// arrivals.measuring is taken before all of these, and a [Connection] is called with no other lock.
 package moq

@@ -12,7 +12,7 @@ import (
 const minCatchUp = 2 * time.Second
 
 // Datagrams is the [Link] of a protocol with numbered packets over UDP. The zero value is ready for use, and safe for concurrent
-// use. A nil *Datagrams ignores what it is told.
+// use. Count, Answer, Deliver, Damage and Late do nothing on a nil *Datagrams.
 //
 // While nothing arrives, a stopped encoder looks like a cut line. The next packet tells them apart: after a cut, numbers are
 // missing. An encoder that has paused then answers late and sends in a burst. The round trips and losses of that time are left out,
