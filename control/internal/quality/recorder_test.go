@@ -11,7 +11,9 @@ import (
 	"testing"
 	"time"
 
+	"github.com/moqmesh/moqmesh/control/internal/cmcd"
 	"github.com/moqmesh/moqmesh/internal/controlapi/apitypes"
+	"github.com/moqmesh/moqmesh/internal/controlapi/tokenid"
 	"github.com/moqmesh/moqmesh/internal/evidence"
 )
 
@@ -72,6 +74,25 @@ func testRoom(r *rig) {
 	r.must(err)
 	if anna.Verdict != apitypes.VerdictGood || anna.Viewer.Reports || !bob.Viewer.Reports || r.count(`evidence_hours`) != 1 {
 		r.t.Errorf("players have displaced others: %+v, %+v", anna, bob)
+	}
+}
+
+func testAnonymousRoom(r *rig) {
+	r.limits.stream.Players, r.limits.account.Players = 10_000, 20_000
+	for _, prefix := range []string{cmcd.SubjectPrefix, tokenid.AnonymousPrefix, cmcd.SubjectPrefix, tokenid.AnonymousPrefix} {
+		public := r.stream("tn_a")
+		for n := range 100 {
+			r.add(public, player(r.now, fmt.Sprint(prefix, n), stall))
+		}
+		r.flush()
+	}
+	private := r.stream("tn_a")
+	for n := range 10 {
+		r.add(private, player(r.now, fmt.Sprint("ticket", n), stall))
+	}
+	r.flush()
+	if kept := r.count(`evidence_viewers WHERE stream = '` + private + `'`); kept != 10 || r.refused[StoreFull] == 0 {
+		r.t.Errorf("%d of 10 viewers of a private stream are kept, and refused %v", kept, r.refused)
 	}
 }
 

@@ -62,6 +62,7 @@ func sqliteRig(t *testing.T) *rig { return newRig(t, filepath.Join(t.TempDir(), 
 var suite = map[string]func(*rig){
 	"two instances":   testTwoInstances,
 	"room":            testRoom,
+	"anonymous room":  testAnonymousRoom,
 	"sweep":           testSweep,
 	"crowd":           testCrowd,
 	"late evidence":   testLateEvidence,

@@ -3,9 +3,12 @@ package quality
 import (
 	"context"
 	"slices"
+	"strings"
 	"time"
 
+	"github.com/moqmesh/moqmesh/control/internal/cmcd"
 	"github.com/moqmesh/moqmesh/control/internal/store"
+	"github.com/moqmesh/moqmesh/internal/controlapi/tokenid"
 	"github.com/moqmesh/moqmesh/internal/evidence"
 )
 
@@ -17,6 +20,15 @@ type storeLimits struct{ stream, account store.EvidenceBytes }
 var defaultLimits = storeLimits{
 	stream:  store.EvidenceBytes{Stream: 256 << 20, Sessions: 1 << 30, Players: 1 << 30},
 	account: store.EvidenceBytes{Stream: 8 << 30, Sessions: 4 << 30, Players: 2 << 30},
+}
+
+// forViewer returns the limits for the row of a subject. Anybody can report as any number of viewers of a public stream, so those
+// leave half of an account's room for players to the viewers whom the account has given a token.
+func (l storeLimits) forViewer(subject string) storeLimits {
+	if tokenid.Anonymous(subject) || strings.HasPrefix(subject, cmcd.SubjectPrefix) {
+		l.account.Players /= 2
+	}
+	return l
 }
 
 // admits reports whether a stream may grow by some bytes.
@@ -102,7 +114,7 @@ func (s *saving) addToHour(ctx context.Context, owner *store.EvidenceOwner, u *u
 		return err
 	}
 	growth := bytesOf(text, row.Node) - row.Bytes
-	if !s.grow(owner, store.EvidenceBytes{Stream: growth}, len(parts)) {
+	if !s.grow(owner, s.limits, store.EvidenceBytes{Stream: growth}, len(parts)) {
 		return nil
 	}
 	_, last := spanOf(all)
@@ -145,7 +157,7 @@ func (s *saving) addToViewer(ctx context.Context, owner *store.EvidenceOwner, u 
 			return err
 		}
 		bytes := bytesOf(text, row.Subject)
-		if s.grow(owner, column.growth(bytes-*column.bytes), len(column.parts)) {
+		if s.grow(owner, s.limits.forViewer(u.subject), column.growth(bytes-*column.bytes), len(column.parts)) {
 			*column.text, *column.bytes = text, bytes
 			added = append(added, column.parts...)
 		} else {
@@ -197,8 +209,8 @@ func withoutExpired(all []evidence.Series, oldestMs int64) []evidence.Series {
 }
 
 // grow takes room for some parts of series, or counts them as refused.
-func (s *saving) grow(owner *store.EvidenceOwner, growth store.EvidenceBytes, parts int) (granted bool) {
-	if !s.limits.admits(owner, growth) {
+func (s *saving) grow(owner *store.EvidenceOwner, limits storeLimits, growth store.EvidenceBytes, parts int) (granted bool) {
+	if !limits.admits(owner, growth) {
 		s.refused[StoreFull] += parts
 		return false
 	}
