@@ -150,6 +150,19 @@ func TestAnswersOfAStreamAndItsViewers(t *testing.T) {
 	}
 }
 
+func TestLongestSubjectHasAnAnswer(t *testing.T) {
+	s := startShow(t)
+	subject := strings.Repeat("𠮷", 128)
+	s.call("POST", "/v1/tokens/viewer", s.key, `{"stream":"`+s.id+`","subject":"`+subject+`"}`).want(200)
+	session := s.session(subject, "1", nil)
+	session.ID = "1"
+	s.measureAt("origin", session)
+	s.saved()
+	if page := s.viewers("subject=" + url.QueryEscape(subject)).Viewers; len(page) != 1 || page[0].Subject != subject {
+		t.Errorf("the viewers with that subject are %+v", page)
+	}
+}
+
 func TestAccountsSeeNeitherOthersNorTheFleet(t *testing.T) {
 	s := startShow(t)
 	const origin, edge, originHop, edgeHop = "secret-origin", "secret-edge", "7771234567", "7779876543"

@@ -6,14 +6,15 @@ import (
 	"slices"
 	"strings"
 	"time"
+	"unicode/utf8"
 
 	"github.com/moqmesh/moqmesh/internal/evidence"
 	"github.com/moqmesh/moqmesh/moq/wire"
 )
 
 const (
-	// MaxSubject is the longest subject of a viewer, in bytes.
-	MaxSubject = 256
+	// MaxSubject is the longest subject of a viewer, in bytes: a token's has up to 128 characters.
+	MaxSubject = 128 * utf8.UTFMax
 	// maxPath is the longest path of a broadcast, in bytes.
 	maxPath = 4096
 	// maxAhead is how far in the future a sample may end, since the clocks of instances differ.
