@@ -12,6 +12,9 @@ var viewerPage = newDashboard("viewer")
 
 var viewerPeriods = []period{{Key: "all", Title: "All visits"}, {Key: "1h", Title: "Last hour", answered: time.Hour}, {Key: "24h", Title: "Last 24 hours", answered: 24 * time.Hour}}
 
+// maxViewerBars is about the most bars in a chart of a viewer.
+const maxViewerBars = 400
+
 // viewerView is the data of the page of one viewer.
 type viewerView struct {
 	dashboard
@@ -45,7 +48,8 @@ func (v viewerView) Answer() answerView {
 func (v viewerView) Plots() (all []plot) {
 	d := v.Diagnosis
 	step := max(time.Duration(d.StepS)*time.Second, time.Second)
-	axis := newAxis(d.To, d.To.Truncate(step).Add(step).Sub(d.From.Truncate(step)), step)
+	bar := step * (1 + d.To.Sub(d.From)/(maxViewerBars*step)) // the step suits the visits, which can be a small part of the period
+	axis := newAxis(d.To, d.To.Truncate(bar).Add(bar).Sub(d.From.Truncate(bar)), bar)
 	if d.Viewer.Reports { // only the player knows what its screen showed
 		all = append(all, axis.plotOf(freezesMeasure, d.Points))
 	}
