@@ -15,8 +15,8 @@ import (
 func TestAccess(t *testing.T) {
 	i := start(t, settings(t))
 	_, account := i.account()
-	stream := i.stream(account, `{"namespace":"demo/cam","public":true}`)
-	viewer := read[Descriptor](i.call("POST", "/v1/play/"+stream+"/admit", "", "").want(200)).Token
+	stream := i.stream(account, `{"namespace":"demo/cam"}`) // the players of a public one may report without a token
+	viewer := read[Descriptor](i.call("POST", "/v1/tokens/viewer", account, `{"stream":"`+stream+`"}`).want(200)).Token
 	encoder := read[struct{ Key string }](i.call("POST", "/v1/streams/"+stream+"/keys", account, "").want(201)).Key
 	keys := map[string]string{"none": "", "encoder": encoder, "operator": testOperator, "meter": testMeter, "account": account, "viewer": viewer, "wrong account": account + "x", "wrong": "ak_x_y"}
 	for _, tc := range []struct {
