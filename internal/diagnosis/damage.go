@@ -1,30 +1,35 @@
 package diagnosis
 
-import "github.com/moqmesh/moqmesh/internal/evidence"
+import (
+	"slices"
+
+	"github.com/moqmesh/moqmesh/internal/evidence"
+)
 
 // SRT, WebRTC and RTSP give up on packets that are too late. The frames around them go on in time, so nothing in the fleet stalls,
 // but every decoder freezes until the next key frame.
 
 // lostVideoMs returns how much video an ingest lacks in a sample whose packets were lost.
 func lostVideoMs(s *evidence.Series, sample evidence.Sample) int64 {
-	if s.Encoder == nil || !sample.Lossy() {
+	if s.Observer != evidence.Ingest || !sample.Lossy() {
 		return 0
 	}
-	rate := lowestFrameRate(s.Encoder)
-	if rate <= 0 {
+	good, found := lastGoodBefore(s, sample.From)
+	if !found {
 		return 0
 	}
-	return max(0, sample.LengthMs()-int64(1000*float64(sample.Frames)/rate))
+	arrivedMs := float64(sample.Frames) / float64(good.Frames) * float64(good.LengthMs())
+	return max(0, sample.LengthMs()-int64(arrivedMs))
 }
 
-// lowestFrameRate returns that of an encoder's video tracks; 0 = unknown.
-func lowestFrameRate(e *evidence.Encoder) (lowest float64) {
-	for _, track := range e.Tracks {
-		if track.FrameRate > 0 && (lowest == 0 || track.FrameRate < lowest) {
-			lowest = track.FrameRate
+// lastGoodBefore returns a sample that shows the frame rate before some trouble, if that has not lasted longer than [Margin].
+func lastGoodBefore(s *evidence.Series, unixMs int64) (good evidence.Sample, found bool) {
+	for _, sample := range slices.Backward(during(s, span{unixMs - Margin.Milliseconds(), unixMs})) {
+		if !sample.Troubled() && sample.Frames > 0 {
+			return sample, true
 		}
 	}
-	return lowest
+	return good, false
 }
 
 // blameDamage returns the uplink as the cause if it has lost video in a span, and else the given cause, which blames a decoder.

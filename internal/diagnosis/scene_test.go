@@ -66,7 +66,6 @@ func (s *scene) addTranscoder() (worker, atOrigin, atEdge *evidence.Series) {
 
 // loseFrames has the uplink lose a second of video, and deliver the rest in time.
 func (s *scene) loseFrames() {
-	s.ingest.Encoder = &evidence.Encoder{Protocol: "srt", Tracks: []evidence.EncoderTrack{{Kind: "video", FrameRate: 30}}}
 	at(s.ingest).Frames, at(s.ingest).LostPackets = 120, 200
 }
 

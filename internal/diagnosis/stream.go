@@ -21,7 +21,7 @@ func (p *Path) Stream(q Question) apitypes.Answer {
 		found = append(found, p.faultsAt(q.Now, s, q.period())...)
 	}
 	found = withoutMinor(joined(found), minFleetHarmMs)
-	return answer(q, measured(p.all, q.period()), found, "The stream reached every relay in time.")
+	return answer(q, measured(p.all, q.period()), found, "The stream arrived in time wherever it was measured.")
 }
 
 // faultsAt returns the faults that one part of the fleet has suffered in a span.

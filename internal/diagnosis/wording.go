@@ -125,7 +125,9 @@ func (w wording) evidence() []string {
 	lines = append(lines, w.measurements(w.f.at)...)
 	switch w.f.reason {
 	case lateEncoder:
-		lines = append(lines, "The connection from the encoder showed no loss or delay.")
+		if w.f.at.SeesNetwork && !w.signsAt(w.f.at).Impaired() {
+			lines = append(lines, "The connection from the encoder showed no loss or delay.")
+		}
 	case died:
 		lines = append(lines, sentence("%s stopped reporting without shutting down", w.name(w.f.at)))
 	case poorConnection, slowDevice:
