@@ -2,21 +2,30 @@ package control
 
 import (
 	"context"
+	"errors"
+	"maps"
+	"slices"
 	"sync"
 	"time"
 )
 
 // pageCache keeps what pages read from the store: they update themselves every few seconds. The zero value is ready for use.
 type pageCache[V any] struct {
-	mu      sync.Mutex // guards entries; held while reading, so pages put one load on the store however many are open
-	entries map[string]cached[V]
+	mu      sync.Mutex // guards entries, and until in each
+	entries map[string]*cached[V]
 }
 
+// cached is one reading of a key, which all pages share that ask for it.
 type cached[V any] struct {
+	began time.Time
+	until time.Time // zero while it is being read
+
+	done  chan struct{} // closed once value and err are set
 	value V
 	err   error
-	until time.Time
 }
+
+var errNotRead = errors.New("reading for this page has failed")
 
 const (
 	pageAge        = 10 * time.Second // of what a page shows, unless reading takes long: see countShare
@@ -24,26 +33,52 @@ const (
 	maxCachedPages = 64
 )
 
-// get returns what read returns for a key, or has returned a moment ago.
-func (c *pageCache[V]) get(ctx context.Context, key string, read func(ctx context.Context, now time.Time) (V, error)) (V, error) {
-	c.mu.Lock()
-	defer c.mu.Unlock()
-	began := time.Now()
-	e := c.entries[key]
-	if began.Before(e.until) {
+// get returns what read returns for a key, or has returned a moment ago. It does not wait for other keys.
+func (c *pageCache[V]) get(ctx context.Context, key string, read func(ctx context.Context, now time.Time) (V, error)) (value V, err error) {
+	e, isNew := c.entry(key)
+	if isNew {
+		defer c.finish(e)                                                         // also if read panics
+		ctx, cancel := context.WithTimeout(context.WithoutCancel(ctx), storeTime) // others get the result, too
+		defer cancel()
+		e.value, e.err = read(ctx, now())
 		return e.value, e.err
 	}
-	ctx, cancel := context.WithTimeout(context.WithoutCancel(ctx), storeTime) // others get the result, too
-	defer cancel()
-	e.value, e.err = read(ctx, now())
-	if e.until = time.Now().Add(pageAge); e.err == nil {
-		e.until = began.Add(max(pageAge, countShare*time.Since(began)))
+	select {
+	case <-e.done:
+		return e.value, e.err
+	case <-ctx.Done():
+		return value, context.Cause(ctx)
 	}
-	if c.entries == nil || len(c.entries) >= maxCachedPages {
-		c.entries = make(map[string]cached[V])
+}
+
+// entry returns the present reading of a key. The caller has to read and finish a new one.
+func (c *pageCache[V]) entry(key string) (_ *cached[V], isNew bool) {
+	c.mu.Lock()
+	defer c.mu.Unlock()
+	e := c.entries[key]
+	if e != nil && (e.until.IsZero() || time.Now().Before(e.until)) {
+		return e, false
 	}
+	if c.entries == nil {
+		c.entries = make(map[string]*cached[V])
+	}
+	if e == nil && len(c.entries) >= maxCachedPages {
+		byAge := func(a, b string) int { return c.entries[a].began.Compare(c.entries[b].began) }
+		delete(c.entries, slices.MinFunc(slices.Collect(maps.Keys(c.entries)), byAge))
+	}
+	e = &cached[V]{began: time.Now(), done: make(chan struct{}), err: errNotRead}
 	c.entries[key] = e
-	return e.value, e.err
+	return e, true
+}
+
+func (c *pageCache[V]) finish(e *cached[V]) {
+	c.mu.Lock()
+	defer c.mu.Unlock()
+	e.until = time.Now().Add(pageAge)
+	if e.err == nil {
+		e.until = e.began.Add(max(pageAge, countShare*time.Since(e.began)))
+	}
+	close(e.done)
 }
 
 // forget makes the next get of a key read again, so that operators see what they have changed.
