@@ -4,7 +4,6 @@ import (
 	"context"
 	"errors"
 	"net/http"
-	"strings"
 	"time"
 
 	"github.com/danielgtaylor/huma/v2/queryparam"
@@ -131,12 +130,4 @@ func (s playbackAPI) followPlayers(ctx context.Context) error {
 			s.collector.Advance(time.Now())
 		}
 	}
-}
-
-// checkSubject refuses a token's subject that a viewer without a token could report under.
-func checkSubject(subject string) error {
-	if strings.HasPrefix(subject, cmcd.SubjectPrefix) {
-		return problem(http.StatusBadRequest, "subjects that begin with "+cmcd.SubjectPrefix+" are for viewers without a token")
-	}
-	return nil
 }

@@ -59,9 +59,6 @@ func (s viewerAPI) viewerToken(ctx context.Context, in *viewerRequest) (*seated,
 	if err != nil && in.Body.Address != "" {
 		return nil, problem(http.StatusBadRequest, "address is no IP address")
 	}
-	if err := checkSubject(in.Body.Subject); err != nil {
-		return nil, err
-	}
 	return s.seat(ctx, s.locator.locate(addr), v, in.Body.Subject, viewerTerms{life, in.Body.Rewind && !v.Rewind}, in.Body.Ticket)
 }
 

@@ -34,9 +34,6 @@ const (
 	laterPeriod = 50 * time.Second // so that it stays within the minute that a period may have
 )
 
-// SubjectPrefix begins the subject of a viewer without a token. The rest is its sid. The API issues no token with such a subject.
-const SubjectPrefix = "vw_sid_"
-
 // The reasons for which [Collector.Add] refuses reports.
 var (
 	ErrRate = errors.New("too many reports from this viewer or address")
@@ -113,7 +110,7 @@ func NewCollector(cfg Config) *Collector {
 func (c *Collector) Add(now time.Time, from Sender, reports []Report) error {
 	k := key{viewer{from.Stream, from.Subject}, reports[0].Session}
 	if from.Token == "" {
-		k.subject = SubjectPrefix + k.sid
+		k.subject = TokenlessSubject(k.sid)
 	}
 	if !c.requests.Allow(k.viewer, now) {
 		return ErrRate

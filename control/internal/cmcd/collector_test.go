@@ -78,7 +78,7 @@ func TestSeriesAndFigures(t *testing.T) {
 	}
 
 	b.play(Sender{Scope: "a", Stream: "st_a"}, "s", prompt("0 e=t,sf=h,sta=s", "1200 e=ps,sta=p", "31200 e=t,sta=p"))
-	if other := b.series[SubjectPrefix+"s"]; other.ID == s.ID || other.Transport != "hls" || other.StartupMs != 1200 || len(b.tallied) != 2 {
+	if other := b.series[TokenlessSubject("s")]; other.ID == s.ID || other.Transport != "hls" || other.StartupMs != 1200 || len(b.tallied) != 2 {
 		t.Errorf("the same sid without a token: %+v", other)
 	}
 }

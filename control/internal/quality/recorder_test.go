@@ -79,7 +79,7 @@ func testRoom(r *rig) {
 
 func testAnonymousRoom(r *rig) {
 	r.limits.stream.Players, r.limits.account.Players = 10_000, 20_000
-	for _, prefix := range []string{cmcd.SubjectPrefix, tokenid.AnonymousPrefix, cmcd.SubjectPrefix, tokenid.AnonymousPrefix} {
+	for _, prefix := range []string{cmcd.TokenlessSubject(""), tokenid.AnonymousPrefix, cmcd.TokenlessSubject(""), tokenid.AnonymousPrefix} {
 		public := r.stream("tn_a")
 		for n := range 100 {
 			r.add(public, player(r.now, fmt.Sprint(prefix, n), stall))

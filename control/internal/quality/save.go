@@ -3,7 +3,6 @@ package quality
 import (
 	"context"
 	"slices"
-	"strings"
 	"time"
 
 	"github.com/moqmesh/moqmesh/control/internal/cmcd"
@@ -25,7 +24,7 @@ var defaultLimits = storeLimits{
 // forViewer returns the limits for the row of a subject. Anybody can report as any number of viewers of a public stream, so those
 // leave half of an account's room for players to the viewers whom the account has given a token.
 func (l storeLimits) forViewer(subject string) storeLimits {
-	if tokenid.Anonymous(subject) || strings.HasPrefix(subject, cmcd.SubjectPrefix) {
+	if tokenid.Anonymous(subject) || cmcd.IsTokenless(subject) {
 		l.account.Players /= 2
 	}
 	return l
