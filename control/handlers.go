@@ -1,9 +1,11 @@
 package control
 
 import (
+	"cmp"
 	"log/slog"
 	"time"
 
+	"github.com/moqmesh/moqmesh/control/conf"
 	"github.com/moqmesh/moqmesh/control/internal/access"
 	"github.com/moqmesh/moqmesh/control/internal/agentdocs"
 	"github.com/moqmesh/moqmesh/control/internal/idempotency"
@@ -83,7 +85,8 @@ func (s *Server) wire(proxies forwarded.Proxies, guard webhook.Guard) {
 		store: s.store, docs: s.docs, tracker: s.tracker, watch: s.watch, agents: agents, rates: rates,
 		services: registry, enforcers: enforcers, planning: s.planning, warn: s.warn,
 	}
-	s.recorder = quality.NewRecorder(quality.Config{Store: s.store.Evidence(), Refused: s.metrics.refuseEvidence, Log: s.log})
+	evidenceSize := int64(cmp.Or(s.cfg.EvidenceSize, conf.Default().EvidenceSize)) // programs for earlier releases do not set it
+	s.recorder = quality.NewRecorder(quality.Config{Store: s.store.Evidence(), MaxBytes: evidenceSize, Refused: s.metrics.refuseEvidence, Log: s.log})
 	s.answers = quality.NewReader(s.store.Evidence())
 	s.rewinders = &rewinderWatcher{store: s.store, docs: s.docs, tracker: s.tracker, warn: s.warn}
 

@@ -34,6 +34,7 @@ type Control struct {
 	KeyRotation    time.Duration `key:"key_rotation" help:"age at which the key that signs tokens is replaced; at least 1h"`
 	UsageKeep      time.Duration `key:"usage_keep" help:"how long records of ended sessions are kept; at least 1h. Their usage is kept for good"`
 	UsageHoursKeep time.Duration `key:"usage_hours_keep" help:"how long usage is kept by the hour; after that it is kept by the day. 0 = only for the present day"`
+	EvidenceSize   config.Bytes  `key:"evidence_size" help:"room in the store for measurements of streams and viewers; beyond it, the account that has most loses its oldest"`
 
 	MeterKeyFile    string `key:"meter_key_file" help:"file of the keys that agents present, one per line; reloaded when it changes"`
 	OperatorKeyFile string `key:"operator_key_file" help:"file of the operators' keys (ok_…), one per line; reloaded when it changes; empty = operators have no access"`
@@ -87,6 +88,7 @@ func Default() Control {
 	return Control{
 		Listen: "127.0.0.1:8080", InternalListen: "127.0.0.1:4490", Store: "moqmesh-control.db",
 		KeyRotation: 30 * 24 * time.Hour, UsageKeep: 90 * 24 * time.Hour, UsageHoursKeep: 45 * 24 * time.Hour, TokenTTL: 10 * time.Minute,
+		EvidenceSize: 2 << 30,
 		Account: AccountLimits{
 			Calls: 50, TokenCalls: 2000, Streams: 10_000, NameBytes: 1 << 20, StreamKeys: 20_000, Tokens: 200_000, ClosedTokens: 20_000, Waiting: 50_000,
 			IdempotencyKeys: 200_000,

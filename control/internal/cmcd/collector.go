@@ -18,6 +18,8 @@ import (
 const (
 	// maxSessions is shared among accounts. A session takes about 1 kB.
 	maxSessions = 200_000
+	// maxAnonymousSessions is the same for the sessions that anybody can begin.
+	maxAnonymousSessions = 200_000
 	// silence is after how long without a report a session is forgotten. Timers of hidden pages fire once a minute.
 	silence = 3 * time.Minute
 )
@@ -65,12 +67,13 @@ type Collector struct {
 	viewerStarts  *access.Limiter[viewer]
 	addressStarts *access.AddressLimiter
 
-	mu       sync.Mutex // guards the following fields
-	sessions map[key]*entry
-	viewers  map[viewer]int // how many sessions each has
-	pending  map[*entry]struct{}
-	byAge    list.List // of *entry, the one that has been silent for longest first
-	room     *share.Pool[*entry]
+	mu            sync.Mutex // guards the following fields
+	sessions      map[key]*entry
+	viewers       map[viewer]int // how many sessions each has
+	pending       map[*entry]struct{}
+	byAge         list.List // of *entry, the one that has been silent for longest first
+	room          *share.Pool[*entry]
+	anonymousRoom *share.Pool[*entry]
 }
 
 type viewer struct{ stream, subject string }
@@ -103,6 +106,7 @@ func NewCollector(cfg Config) *Collector {
 		viewers:       make(map[viewer]int),
 		pending:       make(map[*entry]struct{}),
 		room:          share.New[*entry](maxSessions),
+		anonymousRoom: share.New[*entry](maxAnonymousSessions),
 	}
 }
 
@@ -139,7 +143,7 @@ func (c *Collector) entryLocked(now time.Time, k key, from Sender) (*entry, erro
 		return nil, ErrRate
 	}
 	e := &entry{key: k, from: from, heard: now}
-	evicted, ok := c.room.Take(from.Scope, e, 1)
+	evicted, ok := c.roomOf(e).Take(from.Scope, e, 1)
 	if !ok {
 		return nil, ErrFull
 	}
@@ -152,11 +156,18 @@ func (c *Collector) entryLocked(now time.Time, k key, from Sender) (*entry, erro
 	return e, nil
 }
 
+func (c *Collector) roomOf(e *entry) *share.Pool[*entry] {
+	if IsAnonymous(e.key.subject) {
+		return c.anonymousRoom
+	}
+	return c.room
+}
+
 func (c *Collector) forgetLocked(e *entry) {
 	delete(c.sessions, e.key)
 	delete(c.pending, e)
 	c.byAge.Remove(e.element)
-	c.room.Release(e)
+	c.roomOf(e).Release(e)
 	c.viewers[e.key.viewer]--
 	if c.viewers[e.key.viewer] == 0 {
 		delete(c.viewers, e.key.viewer)

@@ -91,7 +91,7 @@ func TestSilentSessionsAreForgotten(t *testing.T) {
 		t.Errorf("after a minute: %+v", b.series["ann"])
 	}
 	b.Advance(epoch.Add(silence + time.Second))
-	if left := len(b.sessions) + len(b.viewers) + len(b.pending) + b.byAge.Len() + int(b.room.Used()); left != 0 {
+	if left := len(b.sessions) + len(b.viewers) + len(b.pending) + b.byAge.Len() + int(b.room.Used()+b.anonymousRoom.Used()); left != 0 {
 		t.Errorf("%d entries are left", left)
 	}
 }
@@ -123,10 +123,10 @@ func TestNobodyDisplacesAnother(t *testing.T) {
 		}
 	}
 	b.room.SetLimit(40)
-	if n := accepted(func(i int) (Sender, string) { return seat("a", fmt.Sprint(i)), "s" }, ErrFull); n != 9 || !b.Follows("st_a", "ann") {
-		t.Errorf("%d more sessions of an account that has 31", n)
+	if n := accepted(func(i int) (Sender, string) { return seat("a", fmt.Sprint(i)), "s" }, ErrFull); n != 29 || !b.Follows("st_a", "ann") {
+		t.Errorf("%d more sessions of an account that has 11 with tokens", n)
 	}
-	if n := accepted(func(i int) (Sender, string) { return seat("b", fmt.Sprint(i)), "s" }, ErrFull); n != 20 || len(b.sessions) != 40 {
+	if n := accepted(func(i int) (Sender, string) { return seat("b", fmt.Sprint(i)), "s" }, ErrFull); n != 20 || len(b.sessions) != 40+20 { // with those without a token
 		t.Errorf("%d sessions of another account, %d in all", n, len(b.sessions))
 	}
 }

@@ -3,6 +3,8 @@ package cmcd
 import (
 	"strings"
 	"unicode/utf8"
+
+	"github.com/moqmesh/moqmesh/internal/controlapi/tokenid"
 )
 
 // maxTokenSubject is how many characters the subject of a token can have. Apart from that, an account may choose any text.
@@ -16,3 +18,6 @@ func TokenlessSubject(sid string) string {
 
 // IsTokenless reports whether a subject is a result of [TokenlessSubject].
 func IsTokenless(subject string) bool { return utf8.RuneCountInString(subject) > maxTokenSubject }
+
+// IsAnonymous reports whether anybody can report under such a subject: without a token, or with a seat of a public stream.
+func IsAnonymous(subject string) bool { return IsTokenless(subject) || tokenid.Anonymous(subject) }

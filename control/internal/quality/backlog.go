@@ -4,27 +4,31 @@ import (
 	"slices"
 	"sync"
 
+	"github.com/moqmesh/moqmesh/control/internal/cmcd"
 	"github.com/moqmesh/moqmesh/internal/evidence"
 )
 
-// source is who has measured a series. Each has room of its own, in memory and in the store.
+// source is who has measured a series. Each has room of its own in memory.
 type source int
 
 const (
 	fromStream  source = iota // the fleet, about a stream
 	fromSession               // the fleet, about a viewer
 	fromPlayer
+	fromStranger // a player that anybody can pose as
 	sources
 )
 
-func sourceOf(o evidence.Observer) source {
-	switch o {
-	case evidence.Session:
+func sourceOf(s evidence.Series) source {
+	switch {
+	case s.Observer == evidence.Session:
 		return fromSession
-	case evidence.Player:
-		return fromPlayer
+	case s.Observer != evidence.Player:
+		return fromStream
+	case cmcd.IsAnonymous(s.Subject):
+		return fromStranger
 	}
-	return fromStream
+	return fromPlayer
 }
 
 // lane is one of the queues in which rows wait. All lanes get the same share of the writes.
@@ -34,6 +38,7 @@ const (
 	streamLane   lane = iota
 	troubledLane      // viewers whose new samples show trouble
 	routineLane       // all other viewers
+	strangerLane      // viewers with nothing new but what anybody can have sent
 	lanes
 )
 
@@ -78,7 +83,7 @@ func newBacklog(limit int) *backlog {
 
 // add queues a part of a series. dropped counts the series that made room for it in its row.
 func (b *backlog) add(key rowKey, part evidence.Series) (kept bool, dropped int) {
-	from := sourceOf(part.Observer)
+	from := sourceOf(part)
 	b.mu.Lock()
 	defer b.mu.Unlock()
 	if !b.room[from].admits(key.scope, 1+len(part.Samples)) {
@@ -113,6 +118,8 @@ func laneOf(part evidence.Series) lane {
 	switch {
 	case !part.Observer.OfViewer():
 		return streamLane
+	case sourceOf(part) == fromStranger:
+		return strangerLane
 	case slices.ContainsFunc(part.Samples, evidence.Sample.Troubled):
 		return troubledLane
 	}

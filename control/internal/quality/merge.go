@@ -5,6 +5,7 @@ import (
 	"slices"
 	"sort"
 
+	"github.com/moqmesh/moqmesh/control/internal/cmcd"
 	"github.com/moqmesh/moqmesh/internal/evidence"
 )
 
@@ -14,6 +15,8 @@ type rowBounds struct{ series, samples int }
 var (
 	// viewerBounds hold for the sessions of a viewer, and again for its players.
 	viewerBounds = rowBounds{series: 64, samples: 256}
+	// tokenlessBounds hold for a viewer without a token, who has one playback.
+	tokenlessBounds = rowBounds{series: 1, samples: 32}
 	// hourBounds allow for a stream with many broadcasts below its name, and for readers who come and go.
 	hourBounds = rowBounds{series: 256, samples: 2048}
 )
@@ -25,7 +28,10 @@ const maxSeriesSamples = 256
 // ended first, and returns how many.
 func join(row []evidence.Series, part evidence.Series) (_ []evidence.Series, dropped int) {
 	bounds := hourBounds
-	if part.Observer.OfViewer() {
+	switch {
+	case cmcd.IsTokenless(part.Subject):
+		bounds = tokenlessBounds
+	case part.Observer.OfViewer():
 		bounds = viewerBounds
 	}
 	i := slices.IndexFunc(row, func(s evidence.Series) bool { return s.ID == part.ID })

@@ -17,7 +17,7 @@ const (
 	Invalid   Refusal = "invalid"    // malformed, expired, or not for its sender to report
 	Backlog   Refusal = "backlog"    // too much waits for the store
 	RowFull   Refusal = "row_full"   // a viewer, or a node within an hour, has too many series
-	StoreFull Refusal = "store_full" // the stream or its account has used up its room
+	StoreFull Refusal = "store_full" // a row was evicted before its time
 )
 
 // Refusals lists all refusals.
@@ -25,23 +25,24 @@ var Refusals = []Refusal{Invalid, Backlog, RowFull, StoreFull}
 
 // Config has what a [Recorder] needs.
 type Config struct {
-	Store   store.Evidence
-	Refused func(why Refusal, series int)
-	Log     *slog.Logger
+	Store    store.Evidence
+	MaxBytes int64 // of all evidence in the store
+	Refused  func(why Refusal, series int)
+	Log      *slog.Logger
 }
 
 // Recorder takes evidence and saves it in the background. It is safe for concurrent use.
 type Recorder struct {
 	cfg     Config
 	backlog *backlog
-	limits  storeLimits
+	rooms   [store.Rooms]int64
 	warned  throttle.Lines
 	chores  chores // used only by Run
 }
 
 // NewRecorder returns a recorder that saves nothing until it runs.
 func NewRecorder(cfg Config) *Recorder {
-	return &Recorder{cfg: cfg, backlog: newBacklog(maxWaiting), limits: defaultLimits, warned: throttle.Lines{Every: time.Hour}}
+	return &Recorder{cfg: cfg, backlog: newBacklog(maxWaiting), rooms: roomsOf(cfg.MaxBytes), warned: throttle.Lines{Every: time.Hour}}
 }
 
 // Add takes a new part of a series about a stream of an account. It only touches memory, and does not keep s. The times of the

@@ -52,47 +52,81 @@ func testTwoInstances(r *rig) {
 	}
 }
 
+// testRoom: in each room the largest account loses its oldest rows, whatever their stream.
 func testRoom(r *rig) {
-	r.limits.stream.Players, r.limits.account.Players = 10_000, 15_000
-	first, second, foreign := r.stream("tn_a"), r.stream("tn_a"), r.stream("tn_b")
-	for _, id := range []string{first, second} {
-		for n := range 100 {
-			r.add(id, player(r.now, fmt.Sprint("forged", n), stall))
+	r.rooms = roomsOf(40_000)
+	small, earlier, later := r.stream("tn_a"), r.stream("tn_b"), r.stream("tn_b")
+	fill := func(id string, hours int) {
+		for n := range hours {
+			r.now = r.now.Add(time.Hour)
+			r.add(id, origin(r.now, nil), session(r.now, fmt.Sprint(n), nil), player(r.now, cmcd.TokenlessSubject(fmt.Sprint(n)), nil))
 		}
 		r.flush()
+		r.must(r.work(r.t.Context(), r.now))
 	}
-	inFirst, inSecond := r.count(`evidence_viewers WHERE stream = '`+first+`'`), r.count(`evidence_viewers WHERE stream = '`+second+`'`)
-	if inFirst == 0 || inSecond == 0 || inSecond >= inFirst || r.refused[StoreFull] != 200-inFirst-inSecond {
-		r.t.Errorf("%d and %d viewers, and refused %v", inFirst, inSecond, r.refused)
+	fill(small, 2)
+	fill(earlier, 5)
+	fill(later, 120)
+	used, err := r.store.Evidence().Used(r.t.Context())
+	r.must(err)
+	for room, limit := range r.rooms {
+		if used[room] > limit || used[room] < limit*8/10 {
+			r.t.Errorf("room %d has %d bytes of %d", room, used[room], limit)
+		}
 	}
-	r.add(first, origin(r.now, nil), session(r.now, "anna", nil), player(r.now, "anna", stall))
-	r.add(foreign, player(r.now, "bob", nil))
-	r.flush()
-	anna, err := r.reader.Viewer(r.t.Context(), first, "anna", r.last(time.Hour))
-	r.must(err)
-	bob, err := r.reader.Viewer(r.t.Context(), foreign, "bob", r.last(time.Hour))
-	r.must(err)
-	if anna.Verdict != apitypes.VerdictGood || anna.Viewer.Reports || !bob.Viewer.Reports || r.count(`evidence_hours`) != 1 {
-		r.t.Errorf("players have displaced others: %+v, %+v", anna, bob)
+	rows := func(where string) int { return r.count(`evidence_hours`+where) + r.count(`evidence_viewers`+where) }
+	ofSmall, ofEarlier := rows(` WHERE stream = '`+small+`'`), rows(` WHERE stream = '`+earlier+`'`)
+	newest := rows(fmt.Sprint(` WHERE last_ms = `, r.now.UnixMilli()))
+	if ofSmall != 6 || ofEarlier != 0 || newest != 3 || r.refused[StoreFull] != 3*127-rows("") {
+		r.t.Errorf("%d rows of the small account, %d old and %d new ones of the large, and refused %v", ofSmall, ofEarlier, newest, r.refused)
 	}
 }
 
+// testAnonymousRoom: strangers fill what they can, in memory and in the store.
 func testAnonymousRoom(r *rig) {
-	r.limits.stream.Players, r.limits.account.Players = 10_000, 20_000
-	for _, prefix := range []string{cmcd.TokenlessSubject(""), tokenid.AnonymousPrefix, cmcd.TokenlessSubject(""), tokenid.AnonymousPrefix} {
-		public := r.stream("tn_a")
-		for n := range 100 {
-			r.add(public, player(r.now, fmt.Sprint(prefix, n), stall))
-		}
-		r.flush()
+	r.rooms, r.backlog = roomsOf(40_000), newBacklog(1000)
+	id := r.stream("tn_a")
+	r.add(id, session(r.now, tokenid.AnonymousPrefix+"seen", nil))
+	r.wait(time.Minute)
+	for n := range 500 {
+		r.add(id, player(r.now, cmcd.TokenlessSubject(fmt.Sprint(n)), stall), player(r.now, fmt.Sprint(tokenid.AnonymousPrefix, n), stall))
 	}
-	private := r.stream("tn_a")
-	for n := range 10 {
-		r.add(private, player(r.now, fmt.Sprint("ticket", n), stall))
-	}
+	r.add(id, player(r.now, "anna", stall))
 	r.flush()
-	if kept := r.count(`evidence_viewers WHERE stream = '` + private + `'`); kept != 10 || r.refused[StoreFull] == 0 {
-		r.t.Errorf("%d of 10 viewers of a private stream are kept, and refused %v", kept, r.refused)
+	r.must(r.trim(r.t.Context(), r.now))
+	if kept := r.count(`evidence_viewers WHERE unverified = 0`); kept != 2 || r.refused[StoreFull] == 0 || r.refused[Backlog] == 0 {
+		r.t.Errorf("%d of 2 real viewers are kept, and refused %v", kept, r.refused)
+	}
+}
+
+func testForgedViewers(r *rig) {
+	id, forged, seated := r.stream("tn_a"), cmcd.TokenlessSubject("s"), tokenid.AnonymousPrefix+"1"
+	for minute := range 20 {
+		r.now = r.now.Add(time.Minute)
+		claims := player(r.now, forged, nil)
+		for i := range claims.Samples {
+			claims.Samples[i].Error = fmt.Sprint("error", minute, "-", i)
+		}
+		r.add(id, claims)
+	}
+	r.add(id, origin(r.now, nil), player(r.now, seated, nil), player(r.now, "anna", nil))
+	r.flush()
+	r.add(id, session(r.now, seated, nil))
+	r.flush()
+	answer, err := r.reader.Stream(r.t.Context(), id, r.last(time.Hour))
+	r.must(err)
+	if got := answer.Viewers; got.Total != 2 || len(got.Faults) > 0 || got.Unverified != 1 || len(got.UnverifiedFaults) != 1 {
+		r.t.Errorf("counted %+v", got)
+	}
+	for _, v := range r.all(id, r.last(time.Hour), Filter{}) {
+		if v.Unverified != (v.Subject == forged) {
+			r.t.Errorf("listed %+v", v)
+		}
+	}
+	row, err := r.store.Evidence().Viewer(r.t.Context(), id, forged)
+	r.must(err)
+	if got := len(seriesOf(row)[0].Samples); got > tokenlessBounds.samples {
+		r.t.Errorf("a viewer without a token has %d samples", got)
 	}
 }
 

@@ -48,7 +48,7 @@ func newRig(t *testing.T, at string) *rig {
 	r.must(err)
 	t.Cleanup(func() { r.must(r.db.Close()); r.must(r.store.Close()) })
 	r.reader = NewReader(r.store.Evidence())
-	r.Recorder = NewRecorder(Config{Store: r.store.Evidence(), Log: slog.New(slog.DiscardHandler), Refused: func(why Refusal, series int) {
+	r.Recorder = NewRecorder(Config{Store: r.store.Evidence(), MaxBytes: 2 << 30, Log: slog.New(slog.DiscardHandler), Refused: func(why Refusal, series int) {
 		r.mu.Lock()
 		defer r.mu.Unlock()
 		r.refused[why] += series
@@ -63,6 +63,7 @@ var suite = map[string]func(*rig){
 	"two instances":   testTwoInstances,
 	"room":            testRoom,
 	"anonymous room":  testAnonymousRoom,
+	"forged viewers":  testForgedViewers,
 	"sweep":           testSweep,
 	"crowd":           testCrowd,
 	"late evidence":   testLateEvidence,
@@ -92,8 +93,8 @@ func TestPostgres(t *testing.T) {
 func (r *rig) run(test func(*rig)) {
 	test(r)
 	for kept, actual := range map[string]string{
-		"stream_bytes": "SUM(bytes) FROM evidence_hours", "session_bytes": "SUM(session_bytes) FROM evidence_viewers",
-		"player_bytes": "SUM(player_bytes) FROM evidence_viewers",
+		"stream_bytes": "SUM(bytes) FROM evidence_hours", "viewer_bytes": "SUM(bytes * (1 - unverified)) FROM evidence_viewers",
+		"unverified_bytes": "SUM(bytes * unverified) FROM evidence_viewers",
 	} {
 		if r.count(`evidence_sizes AS sizes WHERE `+kept+` <> COALESCE((SELECT `+actual+` WHERE stream = sizes.stream), 0)`) > 0 {
 			r.t.Errorf("%s is wrong", kept)
@@ -197,7 +198,7 @@ func session(end time.Time, subject string, edit func(*evidence.Sample)) evidenc
 
 func player(end time.Time, subject string, edit func(*evidence.Sample)) evidence.Series {
 	return evidence.Series{
-		ID: subject, Observer: evidence.Player, Subject: subject, Transport: "moq", StartupMs: 420,
+		ID: subject[:min(len(subject), evidence.MaxName)], Observer: evidence.Player, Subject: subject, Transport: "moq", StartupMs: 420,
 		Samples: samples(end, 12, evidence.Interval, onScreen, edit), Ended: true,
 	}
 }

@@ -61,11 +61,14 @@ type chores struct {
 	stale            []string // streams that are yet to be swept
 }
 
-// work makes one transaction of each kind that is due.
+// work does a little of each kind of work that is due.
 func (r *Recorder) work(ctx context.Context, now time.Time) error {
 	ctx, cancel := context.WithTimeout(ctx, batchTime)
 	defer cancel()
 	if _, err := r.saveSome(ctx, now); err != nil {
+		return err
+	}
+	if err := r.trim(ctx, now); err != nil {
 		return err
 	}
 	if !now.Before(r.chores.judgeAt) {

@@ -7,42 +7,12 @@ import (
 
 	"github.com/moqmesh/moqmesh/control/internal/cmcd"
 	"github.com/moqmesh/moqmesh/control/internal/store"
-	"github.com/moqmesh/moqmesh/internal/controlapi/tokenid"
 	"github.com/moqmesh/moqmesh/internal/evidence"
 )
 
-// storeLimits bound the stored evidence. Each source has its own, so players cannot displace what the fleet has measured, nor a crowd
-// the evidence of its stream.
-type storeLimits struct{ stream, account store.EvidenceBytes }
-
-// defaultLimits hold a week of two million viewers of one stream, and of 7,000 streams that are always live.
-var defaultLimits = storeLimits{
-	stream:  store.EvidenceBytes{Stream: 256 << 20, Sessions: 1 << 30, Players: 1 << 30},
-	account: store.EvidenceBytes{Stream: 8 << 30, Sessions: 4 << 30, Players: 2 << 30},
-}
-
-// forViewer returns the limits for the row of a subject. Anybody can report as any number of viewers of a public stream, so those
-// leave half of an account's room for players to the viewers whom the account has given a token.
-func (l storeLimits) forViewer(subject string) storeLimits {
-	if tokenid.Anonymous(subject) || cmcd.IsTokenless(subject) {
-		l.account.Players /= 2
-	}
-	return l
-}
-
-// admits reports whether a stream may grow by some bytes.
-func (l storeLimits) admits(o *store.EvidenceOwner, growth store.EvidenceBytes) bool {
-	fits := func(more, used, limit int64) bool { return more <= 0 || used+more <= limit }
-	within := func(used, limit store.EvidenceBytes) bool {
-		return fits(growth.Stream, used.Stream, limit.Stream) && fits(growth.Sessions, used.Sessions, limit.Sessions) &&
-			fits(growth.Players, used.Players, limit.Players)
-	}
-	return within(o.Used, l.stream) && within(*o.AccountUsed, l.account)
-}
-
 // bytesOf estimates what the text of a row takes in the store, with the row's other columns and its entries in indexes.
 func bytesOf(text, key string) int64 {
-	const overhead, copiesOfKey = 100, 3
+	const overhead, copiesOfKey = 150, 3
 	if text == "" {
 		return 0
 	}
@@ -53,7 +23,6 @@ func bytesOf(text, key string) int64 {
 type saving struct {
 	*store.EvidenceChange
 	now     time.Time
-	limits  storeLimits
 	refused map[Refusal]int
 	bytes   int // of the rows so far
 }
@@ -66,7 +35,7 @@ func (r *Recorder) save(ctx context.Context, now time.Time, batch []*update) (re
 	}
 	var s *saving
 	err = r.cfg.Store.Change(ctx, streams, func(c *store.EvidenceChange) error {
-		s = &saving{EvidenceChange: c, now: now, limits: r.limits, refused: make(map[Refusal]int)}
+		s = &saving{EvidenceChange: c, now: now, refused: make(map[Refusal]int)}
 		for rest = batch; len(rest) > 0 && s.bytes < batchBytes; rest = rest[1:] {
 			if err := s.add(ctx, rest[0]); err != nil {
 				return err
@@ -113,9 +82,8 @@ func (s *saving) addToHour(ctx context.Context, owner *store.EvidenceOwner, u *u
 		return err
 	}
 	growth := bytesOf(text, row.Node) - row.Bytes
-	if !s.grow(owner, s.limits, store.EvidenceBytes{Stream: growth}, len(parts)) {
-		return nil
-	}
+	owner.Grown[store.StreamRoom] += growth
+	row.Scope = owner.Scope
 	_, last := spanOf(all)
 	if slices.ContainsFunc(parts, func(part evidence.Series) bool { return len(part.Samples) == 0 }) {
 		last = max(last, s.now.UnixMilli()) // so that the end of a series is read with its samples of the hour before
@@ -141,32 +109,20 @@ func (s *saving) addToViewer(ctx context.Context, owner *store.EvidenceOwner, u 
 	if err != nil {
 		return err
 	}
-	var all, added []evidence.Series
-	for _, column := range []struct {
-		parts  []evidence.Series
-		text   *string
-		bytes  *int64
-		growth func(int64) store.EvidenceBytes
-	}{
-		{u.series[fromSession], &row.Sessions, &row.SessionBytes, func(n int64) store.EvidenceBytes { return store.EvidenceBytes{Sessions: n} }},
-		{u.series[fromPlayer], &row.Players, &row.PlayerBytes, func(n int64) store.EvidenceBytes { return store.EvidenceBytes{Players: n} }},
-	} {
-		text, series, err := s.joined(*column.text, column.parts)
-		if err != nil {
-			return err
-		}
-		bytes := bytesOf(text, row.Subject)
-		if s.grow(owner, s.limits.forViewer(u.subject), column.growth(bytes-*column.bytes), len(column.parts)) {
-			*column.text, *column.bytes = text, bytes
-			added = append(added, column.parts...)
-		} else {
-			series = s.unpacked(*column.text)
-		}
-		all = append(all, series...)
+	owner.Grown[row.Room()] -= row.Bytes
+	var sessions, players []evidence.Series
+	row.Sessions, sessions, err = s.joined(row.Sessions, u.series[fromSession])
+	if err != nil {
+		return err
 	}
-	if len(all) == 0 {
-		return nil
+	row.Players, players, err = s.joined(row.Players, slices.Concat(u.series[fromPlayer], u.series[fromStranger]))
+	if err != nil {
+		return err
 	}
+	all, added := slices.Concat(sessions, players), slices.Concat(u.series[:]...)
+	row.Scope, row.Unverified = owner.Scope, cmcd.IsAnonymous(row.Subject) && len(sessions) == 0
+	row.Bytes = bytesOf(row.Sessions, row.Subject) + bytesOf(row.Players, row.Subject)
+	owner.Grown[row.Room()] += row.Bytes
 	row.FirstMs, row.LastMs = spanOf(all)
 	if row.LastMs == 0 { // samples are yet to come, and the row must not be swept as old
 		row.FirstMs, row.LastMs = s.now.UnixMilli(), s.now.UnixMilli()
@@ -205,14 +161,4 @@ func withoutExpired(all []evidence.Series, oldestMs int64) []evidence.Series {
 		all[i].Samples = slices.DeleteFunc(all[i].Samples, func(s evidence.Sample) bool { return s.To < oldestMs })
 	}
 	return all
-}
-
-// grow takes room for some parts of series, or counts them as refused.
-func (s *saving) grow(owner *store.EvidenceOwner, limits storeLimits, growth store.EvidenceBytes, parts int) (granted bool) {
-	if !limits.admits(owner, growth) {
-		s.refused[StoreFull] += parts
-		return false
-	}
-	owner.Grow(growth)
-	return true
 }

@@ -49,6 +49,7 @@ func (r *Reader) Viewer(ctx context.Context, id, subject string, q diagnosis.Que
 		series = seriesOf(rows[0])
 	}
 	viewer, answer := describe(q, path, subject, series)
+	viewer.Unverified = len(rows) > 0 && rows[0].Unverified
 	step := stepFor(min(viewer.LastSeen.Sub(viewer.FirstSeen), q.To.Sub(q.From)))
 	return apitypes.ViewerDiagnosis{
 		Stream: id, Answer: answer, Viewer: viewer, StepS: int64(step.Seconds()), Points: diagnosis.ViewerPoints(q, series, step),
@@ -99,6 +100,7 @@ func (r *Reader) selected(ctx context.Context, id string, q diagnosis.Question, 
 			return nil, 0, err
 		}
 		viewer, _ := describe(q, path, row.Subject, seriesOf(row))
+		viewer.Unverified = row.Unverified
 		if viewer.Verdict == apitypes.VerdictFault || viewer.Verdict == apitypes.VerdictGood && !f.Faulty {
 			page = append(page, viewer)
 		}
@@ -125,7 +127,7 @@ func (r *Reader) Viewers(ctx context.Context, id string, q diagnosis.Question, f
 		return page, "", err
 	}
 	if f.Faulty {
-		audience, err := r.store.CountViewers(ctx, id, query.Period, maxSmallAudience+1)
+		audience, err := r.store.CountViewers(ctx, id, store.AllViewers, query.Period, maxSmallAudience+1)
 		if err != nil {
 			return nil, "", err
 		}
@@ -164,15 +166,26 @@ func parsePosition(after string) (store.ViewerPosition, error) {
 	return store.ViewerPosition{LastMs: lastMs, Subject: subject}, nil
 }
 
-// count says how the viewers of a period fared.
+// count says how the viewers of a period fared. Those whom a stranger can have made up are counted apart.
 func (r *Reader) count(ctx context.Context, id string, q diagnosis.Question, path *diagnosis.Path) (apitypes.ViewerCounts, error) {
-	total, err := r.store.CountViewers(ctx, id, periodOf(q), 0)
+	counts, err := r.countKind(ctx, id, store.VerifiedViewers, q, path)
+	if err != nil {
+		return counts, err
+	}
+	claimed, err := r.countKind(ctx, id, store.UnverifiedViewers, q, path)
+	counts.Unverified, counts.UnverifiedFaults = claimed.Total, claimed.Faults
+	return counts, err
+}
+
+// countKind returns Total and Faults for one kind of viewers.
+func (r *Reader) countKind(ctx context.Context, id string, kind store.ViewerKind, q diagnosis.Question, path *diagnosis.Path) (apitypes.ViewerCounts, error) {
+	total, err := r.store.CountViewers(ctx, id, kind, periodOf(q), 0)
 	if err != nil {
 		return apitypes.ViewerCounts{}, err
 	}
 	counts := apitypes.ViewerCounts{Faults: make(map[apitypes.Place]int64)}
 	if total > maxSmallAudience {
-		faults, err := r.store.CountFaults(ctx, id, periodOf(q))
+		faults, err := r.store.CountFaults(ctx, id, kind, periodOf(q))
 		var faulty int64
 		for place, n := range faults {
 			counts.Faults[apitypes.Place(place)], faulty = n, faulty+n
@@ -180,7 +193,7 @@ func (r *Reader) count(ctx context.Context, id string, q diagnosis.Question, pat
 		counts.Total = max(total, faulty) // a fault can outlast its viewer's last sample
 		return counts, err
 	}
-	rows, err := r.store.Viewers(ctx, store.ViewerQuery{Stream: id, Period: periodOf(q), Limit: maxSmallAudience})
+	rows, err := r.store.Viewers(ctx, store.ViewerQuery{Stream: id, Kind: kind, Period: periodOf(q), Limit: maxSmallAudience})
 	for _, row := range rows {
 		if err := ctx.Err(); err != nil {
 			return counts, err

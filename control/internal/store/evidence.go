@@ -17,27 +17,36 @@ func (s *Store) Evidence() Evidence { return Evidence{s.database} }
 
 // HourRow is what one node has seen of a stream in one hour.
 type HourRow struct {
-	Stream, Node   string
-	HourMs, LastMs int64
-	Bytes          int64 // counted against the room of the stream
-	Series         string
+	Scope, Stream, Node string
+	HourMs, LastMs      int64
+	Bytes               int64 // counted against [StreamRoom]
+	Series              string
 }
 
-const hourColumns = `stream, hour_ms, node, last_ms, bytes, series`
+const hourColumns = `stream, hour_ms, node, scope, last_ms, bytes, series`
 
 func scanHour(scan func(...any) error) (r HourRow, err error) {
-	err = scan(&r.Stream, &r.HourMs, &r.Node, &r.LastMs, &r.Bytes, &r.Series)
+	err = scan(&r.Stream, &r.HourMs, &r.Node, &r.Scope, &r.LastMs, &r.Bytes, &r.Series)
 	return r, err
 }
 
 // ViewerRow is what was measured of one viewer of a stream.
 type ViewerRow struct {
-	Stream, Subject string
-	FirstMs, LastMs int64
-	Version         int64 // rises with each change of the series
+	Scope, Stream, Subject string
+	FirstMs, LastMs        int64
+	Version                int64 // rises with each change of the series
 	ViewerVerdict
-	SessionBytes, PlayerBytes int64 // counted against the room of the stream
-	Sessions, Players         string
+	Unverified        bool  // anybody can have sent all that the row has
+	Bytes             int64 // counted against its room
+	Sessions, Players string
+}
+
+// Room returns the room that the row is in.
+func (r ViewerRow) Room() Room {
+	if r.Unverified {
+		return UnverifiedRoom
+	}
+	return ViewerRoom
 }
 
 // ViewerVerdict is what the rule has found about a viewer so far.
@@ -52,13 +61,13 @@ type ViewerVerdict struct {
 }
 
 const viewerColumns = `stream, subject, first_ms, last_ms, version, due_ms, judged_ms, suspect, place, fault_from_ms, fault_to_ms, faults,
-	session_bytes, player_bytes, sessions, players`
+	scope, unverified, bytes, sessions, players`
 
 func scanViewer(scan func(...any) error) (r ViewerRow, err error) {
-	var suspect int64
+	var suspect, unverified int64
 	err = scan(&r.Stream, &r.Subject, &r.FirstMs, &r.LastMs, &r.Version, &r.DueMs, &r.JudgedMs, &suspect, &r.Place, &r.FaultFromMs, &r.FaultToMs, &r.Faults,
-		&r.SessionBytes, &r.PlayerBytes, &r.Sessions, &r.Players)
-	r.Suspect = suspect != 0
+		&r.Scope, &unverified, &r.Bytes, &r.Sessions, &r.Players)
+	r.Suspect, r.Unverified = suspect != 0, unverified != 0
 	return r, err
 }
 
@@ -120,10 +129,26 @@ type ViewerPosition struct {
 	Subject string
 }
 
+// ViewerKind selects viewers by [ViewerRow.Unverified].
+type ViewerKind int
+
+// The kinds of viewers.
+const (
+	AllViewers ViewerKind = iota
+	VerifiedViewers
+	UnverifiedViewers
+)
+
+// condition returns what a kind adds to a WHERE clause.
+func (k ViewerKind) condition() string {
+	return [...]string{VerifiedViewers: ` AND unverified = 0`, UnverifiedViewers: ` AND unverified = 1`}[k]
+}
+
 // ViewerQuery selects the viewers of a stream who were first seen before the end of a period, and last seen after its start.
 type ViewerQuery struct {
 	Stream string
 	Period
+	Kind     ViewerKind
 	Suspects bool // only those who may have had a fault in the period
 	After    ViewerPosition
 	Limit    int
@@ -140,7 +165,7 @@ func (e Evidence) Viewers(ctx context.Context, q ViewerQuery) (rows []ViewerRow,
 	}
 	err = e.report(ctx, "list viewers", func() error {
 		rows, err = list(ctx, e.db.read, scanViewer, `SELECT `+viewerColumns+` FROM evidence_viewers`+e.using(index)+`
-			WHERE stream = $1 AND last_ms > $2 AND first_ms < $3 AND (last_ms, subject) < ($4, $5)`+suspects+`
+			WHERE stream = $1 AND last_ms > $2 AND first_ms < $3 AND (last_ms, subject) < ($4, $5)`+suspects+q.Kind.condition()+`
 			ORDER BY last_ms DESC, subject DESC LIMIT $6`, q.Stream, q.FromMs, q.ToMs, q.After.LastMs, q.After.Subject, q.Limit)
 		return err
 	})
@@ -156,8 +181,8 @@ func (e Evidence) using(index string) string {
 }
 
 // CountViewers returns how many viewers a [ViewerQuery] finds, up to a limit; 0 = there is none.
-func (e Evidence) CountViewers(ctx context.Context, stream string, in Period, limit int64) (n int64, err error) {
-	viewers := `evidence_viewers WHERE stream = $1 AND last_ms > $2 AND first_ms < $3`
+func (e Evidence) CountViewers(ctx context.Context, stream string, kind ViewerKind, in Period, limit int64) (n int64, err error) {
+	viewers := `evidence_viewers WHERE stream = $1 AND last_ms > $2 AND first_ms < $3` + kind.condition()
 	args := []any{stream, in.FromMs, in.ToMs}
 	if limit > 0 {
 		viewers, args = `(SELECT 1 FROM `+viewers+` LIMIT $4) AS some_viewers`, append(args, limit)
@@ -169,7 +194,7 @@ func (e Evidence) CountViewers(ctx context.Context, stream string, in Period, li
 }
 
 // CountFaults returns, by place, how many viewers of a stream have a verdict whose faults reach into a period.
-func (e Evidence) CountFaults(ctx context.Context, stream string, in Period) (map[string]int64, error) {
+func (e Evidence) CountFaults(ctx context.Context, stream string, kind ViewerKind, in Period) (map[string]int64, error) {
 	counts := make(map[string]int64)
 	add := func(scan func(...any) error) (_ struct{}, err error) {
 		place, n := "", int64(0)
@@ -179,7 +204,7 @@ func (e Evidence) CountFaults(ctx context.Context, stream string, in Period) (ma
 	}
 	err := e.report(ctx, "count viewers", func() error {
 		_, err := list(ctx, e.db.read, add, `SELECT place, COUNT(*) FROM evidence_viewers`+e.using("evidence_viewers_by_place")+`
-			WHERE stream = $1 AND place <> '' AND fault_to_ms > $2 AND fault_from_ms < $3 GROUP BY place`, stream, in.FromMs, in.ToMs)
+			WHERE stream = $1 AND place <> '' AND fault_to_ms > $2 AND fault_from_ms < $3`+kind.condition()+` GROUP BY place`, stream, in.FromMs, in.ToMs)
 		return err
 	})
 	return counts, err

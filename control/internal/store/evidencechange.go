@@ -8,30 +8,13 @@ import (
 	"strings"
 )
 
-// EvidenceBytes is the size of evidence, by who has measured it.
-type EvidenceBytes struct{ Stream, Sessions, Players int64 }
-
-func (b *EvidenceBytes) add(more EvidenceBytes) {
-	b.Stream += more.Stream
-	b.Sessions += more.Sessions
-	b.Players += more.Players
-}
-
 // EvidenceOwner is a stream during an [EvidenceChange].
 type EvidenceOwner struct {
 	// SinceMs is when the stream got its name.
 	SinceMs int64
-	// Used and AccountUsed include what the change has added so far.
-	Used        EvidenceBytes
-	AccountUsed *EvidenceBytes
-
-	saved EvidenceBytes
-}
-
-// Grow counts bytes against the stream and its account.
-func (o *EvidenceOwner) Grow(by EvidenceBytes) {
-	o.Used.add(by)
-	o.AccountUsed.add(by)
+	Scope   string
+	// Grown is what the change adds to each room.
+	Grown [Rooms]int64
 }
 
 // EvidenceChange reads and replaces rows in one transaction. Each row may be replaced once.
@@ -66,46 +49,28 @@ func (e Evidence) Change(ctx context.Context, streams []string, do func(*Evidenc
 }
 
 func (c *EvidenceChange) lockOwners(ctx context.Context, streams []string) error {
-	accounts := make(map[string]*EvidenceBytes)
 	for _, id := range streams {
-		o, scope := new(EvidenceOwner), ""
-		err := c.tx.QueryRowContext(ctx, `SELECT scope, COALESCE(opens_ms, created_ms) FROM streams WHERE id = $1`, id).Scan(&scope, &o.SinceMs)
+		o := new(EvidenceOwner)
+		err := c.tx.QueryRowContext(ctx, `SELECT scope, COALESCE(opens_ms, created_ms) FROM streams WHERE id = $1`, id).Scan(&o.Scope, &o.SinceMs)
 		if errors.Is(err, sql.ErrNoRows) {
 			continue
 		}
 		if err != nil {
 			return err
 		}
-		err = c.tx.QueryRowContext(ctx, `INSERT INTO evidence_sizes (stream, scope, stream_bytes, session_bytes, player_bytes) VALUES ($1, $2, 0, 0, 0)
-			ON CONFLICT (stream) DO UPDATE SET stream_bytes = evidence_sizes.stream_bytes RETURNING stream_bytes, session_bytes, player_bytes`, id, scope).
-			Scan(&o.Used.Stream, &o.Used.Sessions, &o.Used.Players)
-		if err == nil && accounts[scope] == nil {
-			accounts[scope], err = accountEvidence(ctx, c.tx, scope)
-		}
+		_, err = c.tx.ExecContext(ctx, `INSERT INTO evidence_sizes (stream, scope, stream_bytes, viewer_bytes, unverified_bytes) VALUES ($1, $2, 0, 0, 0)
+			ON CONFLICT (stream) DO UPDATE SET stream_bytes = evidence_sizes.stream_bytes`, id, o.Scope)
 		if err != nil {
 			return err
 		}
-		o.saved, o.AccountUsed = o.Used, accounts[scope]
 		c.Owners[id] = o
 	}
 	return nil
 }
 
-// accountEvidence returns the size of the evidence of an account, which has some.
-func accountEvidence(ctx context.Context, q querier, scope string) (*EvidenceBytes, error) {
-	used := new(EvidenceBytes)
-	return used, q.QueryRowContext(ctx, `SELECT CAST(SUM(stream_bytes) AS BIGINT), CAST(SUM(session_bytes) AS BIGINT), CAST(SUM(player_bytes) AS BIGINT)
-		FROM evidence_sizes WHERE scope = $1`, scope).Scan(&used.Stream, &used.Sessions, &used.Players)
-}
-
 func (c *EvidenceChange) saveSizes(ctx context.Context) error {
 	for id, o := range c.Owners {
-		if o.Used == o.saved {
-			continue
-		}
-		_, err := c.tx.ExecContext(ctx, `UPDATE evidence_sizes SET stream_bytes = $1, session_bytes = $2, player_bytes = $3 WHERE stream = $4`,
-			o.Used.Stream, o.Used.Sessions, o.Used.Players, id)
-		if err != nil {
+		if err := growSizes(ctx, c.tx, id, o.Grown); err != nil {
 			return err
 		}
 	}
@@ -142,15 +107,15 @@ func (c *EvidenceChange) Viewer(ctx context.Context, stream, subject string) (Vi
 	return row, err
 }
 
-// PutHour saves a row at the end of the change. The caller counts its growth with [EvidenceOwner.Grow].
+// PutHour saves a row at the end of the change. The caller counts its growth in [EvidenceOwner.Grown].
 func (c *EvidenceChange) PutHour(r HourRow) {
-	c.hours = append(c.hours, []any{r.Stream, r.HourMs, r.Node, r.LastMs, r.Bytes, r.Series})
+	c.hours = append(c.hours, []any{r.Stream, r.HourMs, r.Node, r.Scope, r.LastMs, r.Bytes, r.Series})
 }
 
 // PutViewer is [EvidenceChange.PutHour] for a viewer.
 func (c *EvidenceChange) PutViewer(r ViewerRow) {
 	c.viewers = append(c.viewers, []any{
 		r.Stream, r.Subject, r.FirstMs, r.LastMs, r.Version, r.DueMs, r.JudgedMs, flag(r.Suspect), r.Place, r.FaultFromMs, r.FaultToMs, r.Faults,
-		r.SessionBytes, r.PlayerBytes, r.Sessions, r.Players,
+		r.Scope, flag(r.Unverified), r.Bytes, r.Sessions, r.Players,
 	})
 }

@@ -34,8 +34,8 @@ func (e Evidence) Sweep(ctx context.Context, stream string, before time.Time, li
 		if !exists {
 			beforeMs = math.MaxInt64
 		}
-		var freed EvidenceBytes
-		freed, more, err = deleteEvidence(ctx, tx, stream, beforeMs, limit)
+		var grown [Rooms]int64
+		grown, more, err = deleteEvidence(ctx, tx, stream, beforeMs, limit)
 		if err != nil {
 			return err
 		}
@@ -43,27 +43,29 @@ func (e Evidence) Sweep(ctx context.Context, stream string, before time.Time, li
 			_, err = tx.ExecContext(ctx, `DELETE FROM evidence_sizes WHERE stream = $1`, stream)
 			return err
 		}
-		_, err = tx.ExecContext(ctx, `UPDATE evidence_sizes SET stream_bytes = stream_bytes - $1, session_bytes = session_bytes - $2,
-			player_bytes = player_bytes - $3 WHERE stream = $4`, freed.Stream, freed.Sessions, freed.Players, stream)
-		return err
+		return growSizes(ctx, tx, stream, grown)
 	})
 	return more, err
 }
 
-func deleteEvidence(ctx context.Context, tx *sql.Tx, stream string, beforeMs int64, limit int) (freed EvidenceBytes, more bool, err error) {
-	count := func(scan func(...any) error) (row EvidenceBytes, err error) {
-		err = scan(&row.Stream, &row.Sessions, &row.Players)
-		freed.add(row)
-		return row, err
+// deleteEvidence returns the change of each room, which is negative or 0.
+func deleteEvidence(ctx context.Context, tx *sql.Tx, stream string, beforeMs int64, limit int) (grown [Rooms]int64, more bool, err error) {
+	count := func(scan func(...any) error) (bytes int64, err error) {
+		var room Room
+		if err := scan(&room, &bytes); err != nil {
+			return 0, err
+		}
+		grown[room] -= bytes
+		return bytes, nil
 	}
 	hours, err := list(ctx, tx, count, `DELETE FROM evidence_hours WHERE (stream, hour_ms, node) IN
-		(SELECT stream, hour_ms, node FROM evidence_hours WHERE stream = $1 AND hour_ms < $2 LIMIT $3) RETURNING bytes, 0, 0`,
+		(SELECT stream, hour_ms, node FROM evidence_hours WHERE stream = $1 AND hour_ms < $2 LIMIT $3) RETURNING 0, bytes`,
 		stream, beforeMs-time.Hour.Milliseconds(), limit)
 	if err != nil {
-		return freed, false, err
+		return grown, false, err
 	}
 	viewers, err := list(ctx, tx, count, `DELETE FROM evidence_viewers WHERE stream = $1 AND subject IN
-		(SELECT subject FROM evidence_viewers WHERE stream = $1 AND last_ms < $2 LIMIT $3) RETURNING 0, session_bytes, player_bytes`,
+		(SELECT subject FROM evidence_viewers WHERE stream = $1 AND last_ms < $2 LIMIT $3) RETURNING 1 + unverified, bytes`,
 		stream, beforeMs, limit)
-	return freed, len(hours) == limit || len(viewers) == limit, err
+	return grown, len(hours) == limit || len(viewers) == limit, err
 }

@@ -71,6 +71,9 @@ type StreamDiagnosis struct {
 type ViewerCounts struct {
 	Total  int64           `json:"total"`
 	Faults map[Place]int64 `json:"faults,omitempty" doc:"how many had a fault, by its place"`
+
+	Unverified       int64           `json:"unverified,omitempty" doc:"further viewers, whom anybody can have made up: they have no token from the account, and no relay has seen them"`
+	UnverifiedFaults map[Place]int64 `json:"unverified_faults,omitempty" doc:"how many of those claim a fault, by its place"`
 }
 
 // QualityPoint has the measurements of a stream or a viewer in one step of a chart.
@@ -86,6 +89,7 @@ type QualityPoint struct {
 // Viewer is what was measured of one viewer of a stream.
 type Viewer struct {
 	Subject       string    `json:"subject" doc:"of the viewer's token, or a name made up for a viewer without one"`
+	Unverified    bool      `json:"unverified,omitempty" doc:"anybody can have made this viewer up: it has no token from the account, and no relay has seen it"`
 	FirstSeen     time.Time `json:"first_seen"`
 	LastSeen      time.Time `json:"last_seen"`
 	Transport     string    `json:"transport,omitempty" doc:"the last one: quic, webtransport, websocket or hls"`
