@@ -27,7 +27,7 @@ func streamAnswerText(v apitypes.StreamDiagnosis) string {
 	var l labelled
 	l.verdict(v.Answer)
 	l.format(v.Encoder)
-	if v.Verdict != apitypes.VerdictNoData || v.Viewers.Total > 0 {
+	if v.Verdict != apitypes.VerdictNoData || v.Viewers.Total+v.Viewers.Unverified > 0 {
 		l.line("viewers", countsText(v.Viewers))
 	}
 	l.findings(v.Answer)
@@ -129,19 +129,27 @@ func (l *labelled) viewer(v apitypes.Viewer) {
 	l.line("player", player)
 }
 
-// countsText says how many viewers there were, and where they had faults, the most frequent place first.
+// countsText says how many viewers there were, and apart from them how many anybody can have made up.
 func countsText(c apitypes.ViewerCounts) string {
-	places := slices.SortedFunc(maps.Keys(c.Faults), func(a, b apitypes.Place) int {
-		return cmp.Or(cmp.Compare(c.Faults[b], c.Faults[a]), cmp.Compare(a, b))
+	if c.Unverified == 0 {
+		return audienceText(c.Total, c.Faults)
+	}
+	return fmt.Sprintf("%s (and unverified: %s)", audienceText(c.Total, c.Faults), audienceText(c.Unverified, c.UnverifiedFaults))
+}
+
+// audienceText gives a number of viewers, and where they had faults, the most frequent place first.
+func audienceText(total int64, byPlace map[apitypes.Place]int64) string {
+	places := slices.SortedFunc(maps.Keys(byPlace), func(a, b apitypes.Place) int {
+		return cmp.Or(cmp.Compare(byPlace[b], byPlace[a]), cmp.Compare(a, b))
 	})
 	var faults []string
 	for _, place := range places {
-		faults = append(faults, fmt.Sprintf("%d %s", c.Faults[place], place))
+		faults = append(faults, fmt.Sprintf("%d %s", byPlace[place], place))
 	}
 	if len(faults) == 0 {
-		return fmt.Sprint(c.Total)
+		return fmt.Sprint(total)
 	}
-	return fmt.Sprintf("%d; with a fault: %s", c.Total, strings.Join(faults, ", "))
+	return fmt.Sprintf("%d; with a fault: %s", total, strings.Join(faults, ", "))
 }
 
 // verdictText uses the API's words, so that they can be looked up in the manual.
