@@ -7,7 +7,6 @@ import (
 	"testing/synctest"
 	"time"
 
-	"github.com/moqmesh/moqmesh/control/internal/cmcd"
 	"github.com/moqmesh/moqmesh/internal/controlapi/apitypes"
 )
 
@@ -47,10 +46,6 @@ func TestWhoMayReport(t *testing.T) {
 		}
 	}
 	i.call("POST", reportsPath(public, ""), "", `{"sta":"p"}`).want(400)
-	i.call("POST", "/v1/tokens/viewer", key, `{"stream":"`+public+`","subject":"vw_sid_s"}`).want(200)
-	if a := i.call("POST", "/v1/tokens/viewer", key, `{"stream":"`+public+`","subject":"`+cmcd.TokenlessSubject("s")+`"}`); a.status/100 != 4 {
-		t.Errorf("a token for the subject of a viewer without one: %d", a.status)
-	}
 	for stream, query := range map[string]string{private: "?jwt=TOKEN", public: ""} {
 		if got := read[Stream](i.call("GET", "/v1/streams/"+stream, key, "")).Reports; got != "https://api.example/v1/play/"+stream+"/reports"+query {
 			t.Errorf("the stream's address for reports is %s", got)

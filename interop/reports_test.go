@@ -152,8 +152,7 @@ func (s *show) inPlayer(t *testing.T, subject, engine string) *watcher {
 
 // inHLSJS watches without a token.
 func (s *show) inHLSJS(t *testing.T, sid string) *watcher {
-	name := "vw_sid_" + sid
-	w := &watcher{subject: name + strings.Repeat(".", 129-len(name))}
+	w := &watcher{subject: "vw_public_sid_" + sid}
 	w.Page = s.browser.Open(t, "hlsjs", map[string]string{"url": w.through(t, s.stream.HLS), "reports": w.through(t, s.stream.Reports), "sid": sid})
 	awaitHLS(t, w.Page, "s.frames > 10")
 	return w

@@ -11,6 +11,7 @@ import (
 
 	"github.com/moqmesh/moqmesh/control/internal/access"
 	"github.com/moqmesh/moqmesh/control/internal/playback"
+	"github.com/moqmesh/moqmesh/internal/controlapi/tokenid"
 	"github.com/moqmesh/moqmesh/internal/evidence"
 	"github.com/moqmesh/moqmesh/internal/share"
 )
@@ -157,7 +158,7 @@ func (c *Collector) entryLocked(now time.Time, k key, from Sender) (*entry, erro
 }
 
 func (c *Collector) roomOf(e *entry) *share.Pool[*entry] {
-	if IsAnonymous(e.key.subject) {
+	if tokenid.Anonymous(e.key.subject) {
 		return c.anonymousRoom
 	}
 	return c.room

@@ -4,7 +4,7 @@ import (
 	"slices"
 	"sync"
 
-	"github.com/moqmesh/moqmesh/control/internal/cmcd"
+	"github.com/moqmesh/moqmesh/internal/controlapi/tokenid"
 	"github.com/moqmesh/moqmesh/internal/evidence"
 )
 
@@ -25,7 +25,7 @@ func sourceOf(s evidence.Series) source {
 		return fromSession
 	case s.Observer != evidence.Player:
 		return fromStream
-	case cmcd.IsAnonymous(s.Subject):
+	case tokenid.Anonymous(s.Subject):
 		return fromStranger
 	}
 	return fromPlayer

@@ -5,8 +5,8 @@ import (
 	"slices"
 	"time"
 
-	"github.com/moqmesh/moqmesh/control/internal/cmcd"
 	"github.com/moqmesh/moqmesh/control/internal/store"
+	"github.com/moqmesh/moqmesh/internal/controlapi/tokenid"
 	"github.com/moqmesh/moqmesh/internal/evidence"
 )
 
@@ -120,7 +120,7 @@ func (s *saving) addToViewer(ctx context.Context, owner *store.EvidenceOwner, u 
 		return err
 	}
 	all, added := slices.Concat(sessions, players), slices.Concat(u.series[:]...)
-	row.Scope, row.Unverified = owner.Scope, cmcd.IsAnonymous(row.Subject) && len(sessions) == 0
+	row.Scope, row.Unverified = owner.Scope, tokenid.Anonymous(row.Subject) && len(sessions) == 0
 	row.Bytes = bytesOf(row.Sessions, row.Subject) + bytesOf(row.Players, row.Subject)
 	owner.Grown[row.Room()] += row.Bytes
 	row.FirstMs, row.LastMs = spanOf(all)
