@@ -129,7 +129,7 @@ export class Codecs {
   put(rendition, samples) {
     this.#captions?.put(rendition, samples);
     for (const sample of samples) {
-      if (rendition.kind === "video") this.#unshown.put(sample.pts / 1000, this.position);
+      if (rendition.kind === "video") this.#unshown.put(performance.now(), sample.pts / 1000, this.position);
       if (rendition.kind === "video") this.#picture.put(rendition, sample);
       else this.#sound.put(sample);
     }

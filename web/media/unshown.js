@@ -7,28 +7,35 @@ const MOST = 600;
 /** A shorter step between two frames on the screen is smooth, whatever was left out: the video has more frames than the display. */
 const SMOOTH = 45;
 
-/** A position that gains so much on the clock has jumped to catch up. */
+/** A position that gains so much on the clock has jumped, and a picture that is so far behind it has to catch up. */
 const JUMP = 300;
 
 export class Unshown {
-  /** Frames that came in time and were passed over. */
+  /** Frames that came in time and were passed over, except to catch up. */
   dropped = 0;
-  #frames = /** @type {Map<number, boolean>} */ (new Map()); // by timestamp: whether it came in time
+  #frames = /** @type {Map<number, number>} */ (new Map()); // by timestamp: when it came; Infinity = too late
   #shown = -Infinity;
-  #lead = Infinity; // of the position over the clock, at the last frame
+  #lead = -Infinity; // of the position over the clock, at the last frame
+  #backlog = -Infinity; // how far the last frame was behind the position; -Infinity = the picture is not catching up
 
-  /** @param {number} pts @param {number | null} position the timestamp that is due */
-  put(pts, position) {
+  /** @param {number} now @param {number} pts @param {number | null} position the timestamp that is due */
+  put(now, pts, position) {
     const key = Math.round(pts); // renditions differ in their timescales
-    if (key > this.#shown && this.#frames.size < MOST && !this.#frames.has(key)) this.#frames.set(key, position !== null && pts > position);
+    if (key <= this.#shown || this.#frames.size >= MOST || this.#frames.has(key)) return;
+    this.#frames.set(key, position !== null && pts > position ? now : Infinity);
   }
 
-  /** @param {number} now @param {number} pts @param {number} position */
+  /** The picture catches up after a jump or a frame that came late, for as long as it gains on the position. A device that is too
+   * slow does not gain. @param {number} now @param {number} pts @param {number} position */
   shown(now, pts, position) {
-    const key = Math.round(pts), lead = position - now, counts = key - this.#shown > SMOOTH && lead - this.#lead < JUMP;
-    for (const [other, inTime] of this.#frames) {
+    const key = Math.round(pts), lead = position - now, behind = position - pts;
+    // The position follows the past frames with which a subscription begins, so only a later lead shows that they were late.
+    const inTime = (/** @type {number} */ frame) => frame > (this.#frames.get(frame) ?? Infinity) + lead;
+    const catchesUp = lead - this.#lead >= JUMP || behind < this.#backlog, counts = key - this.#shown > SMOOTH && !catchesUp;
+    this.#backlog = catchesUp || behind >= JUMP && !inTime(key) ? behind : -Infinity;
+    for (const other of this.#frames.keys()) {
+      if (other < key && counts && inTime(other)) this.dropped++;
       if (other <= key) this.#frames.delete(other);
-      if (other < key && inTime && counts) this.dropped++;
     }
     this.#shown = key;
     this.#lead = lead;
@@ -43,7 +50,6 @@ export class Unshown {
   /** The timestamps begin anew. */
   clear() {
     this.#frames.clear();
-    this.#shown = -Infinity;
-    this.#lead = Infinity;
+    this.#shown = this.#lead = this.#backlog = -Infinity;
   }
 }

@@ -80,7 +80,7 @@ test("only frames that came in time count as dropped", () => {
   const dropped = ({ step = 40, lead = 100, every = 3, jump = 0 }) => {
     const unshown = new Unshown();
     unshown.shown(0, 0, 0);
-    for (let i = 1; i <= every; i++) unshown.put(i * step, i * step - lead);
+    for (let i = 1; i <= every; i++) unshown.put(i * step - lead, i * step, i * step - lead);
     unshown.shown(every * step - jump, every * step, every * step);
     return unshown.dropped;
   };
@@ -90,9 +90,42 @@ test("only frames that came in time count as dropped", () => {
   assert.equal(dropped({ every: 30, jump: 1100 }), 0, "catching up");
 });
 
+/** Plays 25 frames a second for 30 s, and returns how many were dropped. The position is 100 ms behind the newest frame.
+ * @param {{ arrival?: (pts: number) => number, speed?: number, tick?: number }} how when each frame comes, how many times faster than
+ * real time the decoder is, and how often the page is drawn. A key frame comes every 12 s. */
+function droppedWhilePlaying({ arrival = (pts) => pts, speed = 5, tick = 20 }) {
+  const unshown = new Unshown();
+  let next = 0, lead = -Infinity, decoded = 0, shown = -1;
+  for (let now = 0; now < 30_000; now++) {
+    for (; arrival(next) <= now; next += 40) {
+      lead = Math.max(lead, next - now - 100);
+      unshown.put(now, next, now + lead);
+    }
+    const position = now + lead, key = position - position % 12_000;
+    decoded = Math.min(Math.max(decoded + speed, key), next - 40, Math.max(position, 0));
+    const pts = decoded - decoded % 40;
+    if (now % tick === 0 && pts > shown) unshown.shown(now, shown = pts, position);
+  }
+  return unshown.dropped;
+}
+
+test("frames that are skipped to catch up are not dropped", () => {
+  const join = (/** @type {number} */ takes) => (/** @type {number} */ pts) => Math.max(pts - 9300, pts * takes / 9300);
+  assert.equal(droppedWhilePlaying({ arrival: join(0) }), 0, "a backlog that comes at once");
+  assert.equal(droppedWhilePlaying({ arrival: join(1000), speed: 20 }), 0, "a backlog that takes a second");
+  assert.equal(droppedWhilePlaying({ arrival: (pts) => (pts > 2000 && pts < 6000 ? 6000 : pts) }), 0, "a stall");
+});
+
+test("a device that cannot keep up drops frames, also after a late start", () => {
+  for (const arrival of [(/** @type {number} */ pts) => pts, (/** @type {number} */ pts) => Math.max(pts - 9300, 0)]) {
+    assert.ok(droppedWhilePlaying({ arrival, speed: 0.5 }) > 250, "a slow decoder");
+    assert.ok(droppedWhilePlaying({ arrival, tick: 200 }) > 500, "a slow page");
+  }
+});
+
 test("frames that are due and not shown are overdue", () => {
   const unshown = new Unshown();
-  for (let pts = 0; pts <= 1000; pts += 40) unshown.put(pts, 0);
+  for (let pts = 0; pts <= 1000; pts += 40) unshown.put(0, pts, 0);
   unshown.shown(0, 160, 160);
   assert.deepEqual([unshown.overdue(160), unshown.overdue(800), unshown.overdue(null)], [0, 600, 0]);
 });
