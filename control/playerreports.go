@@ -118,13 +118,14 @@ func (s playbackAPI) addReports(ctx context.Context, in *playerReports) (*struct
 	return nil, nil
 }
 
-// followPlayers lets time pass for the collector.
+// followPlayers lets time pass for the collector. At the end it hands the recorder what only the collector knows.
 func (s playbackAPI) followPlayers(ctx context.Context) error {
 	tick := time.NewTicker(time.Second)
 	defer tick.Stop()
 	for {
 		select {
 		case <-ctx.Done():
+			s.collector.Flush(time.Now())
 			return nil
 		case <-tick.C:
 			s.collector.Advance(time.Now())

@@ -1,6 +1,8 @@
 package control
 
 import (
+	"context"
+	"errors"
 	"fmt"
 	"strings"
 	"testing"
@@ -87,6 +89,26 @@ func TestReportsCountOnceInTheirRegion(t *testing.T) {
 		v := read[apitypes.Playback](i.call("GET", "/v1/playback", testOperator, "").want(200)).Regions[0]
 		if v.FirstFrames != 1 || *v.FirstFrameMedianMs != 304 || v.WatchedS != 20 || *v.StalledShare != 0.25 || v.Ignored != 0 {
 			t.Errorf("%+v", v)
+		}
+	})
+}
+
+// A player that has just begun to play has sent nothing that makes a sample. The time since then is saved when the API stops.
+func TestWatchingIsSavedAtAStop(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		i := startStepped(t, settings(t))
+		_, key := i.account()
+		stream := i.stream(key, `{"namespace":"cam"}`)
+		d := read[Descriptor](i.call("POST", "/v1/tokens/viewer", key, `{"stream":"`+stream+`","subject":"ann"}`).want(200))
+		i.call("POST", reportsPath(stream, d.Token), "", cmcdReport(0, "sta=p")).want(204)
+		running, stop := context.WithTimeout(t.Context(), 5*time.Second)
+		defer stop()
+		if err := errors.Join(i.s.players.followPlayers(running), i.s.recorder.Flush(t.Context(), time.Now())); err != nil {
+			t.Fatal(err)
+		}
+		answer := i.call("GET", "/v1/streams/"+stream+"/viewers/diagnosis?subject=ann", key, "").want(200)
+		if v := read[apitypes.ViewerDiagnosis](answer).Viewer; v.WatchedS != 5 {
+			t.Errorf("watched %v s, want 5", v.WatchedS)
 		}
 	})
 }

@@ -25,6 +25,10 @@ const (
 	silence = 3 * time.Minute
 )
 
+// MaxAssumed is for how long after its last request [Collector.Flush] takes a player to be in the same state. Players report
+// changes at once, so one that has been silent for longer than the usual interval may be gone.
+const MaxAssumed = 10 * time.Second
+
 // What one viewer may send in a second, and ten times as much at once.
 const (
 	requestsPerViewer = 5
@@ -188,6 +192,22 @@ func (c *Collector) Advance(now time.Time) {
 			return
 		}
 		c.forgetLocked(e)
+	}
+}
+
+// Flush delivers what only the sessions know, as before the program ends. The next process starts each at its next report.
+func (c *Collector) Flush(now time.Time) {
+	c.mu.Lock()
+	defer c.mu.Unlock()
+	for _, e := range c.sessions {
+		e.order.expire()
+		c.deliverLocked(now, e)
+		if now.Sub(e.heard) > MaxAssumed {
+			continue
+		}
+		if samples := e.carryOn(now.UnixMilli()); len(samples) > 0 {
+			c.cfg.Record(now, e.from.Scope, e.from.Stream, e.series(samples, false))
+		}
 	}
 }
 

@@ -83,6 +83,30 @@ func TestSeriesAndFigures(t *testing.T) {
 	}
 }
 
+// TestFlush: the API stops at 20 s.
+func TestFlush(t *testing.T) {
+	for name, c := range map[string]struct {
+		reports []sent
+		want    string
+	}{
+		"playing":             {prompt("14000 e=ps,sta=s", "15000 e=ps,sta=p"), "15000-20000"},
+		"stalled":             {prompt("15000 e=ps,sta=p", "17000 e=ps,sta=r"), "15000-17000; 17000-20000 stalled=3000 stalls=1"},
+		"stalled with totals": {prompt("15000 e=ps,bsa=(0),bsda=(0),sta=p", "19000 e=ps,bsa=(1),bsda=(500),sta=r"), "15000-18500; 18500-19000 stalled=500 stalls=1; 19000-20000 stalled=1000"},
+		"a report is held":    {[]sent{{0, 15000, 15000, "e=ps,sta=p"}, {2, 19000, 19000, "e=ps,sta=a"}}, "15000-19000"},
+		"paused":              {prompt("15000 e=ps,sta=p", "16000 e=ps,sta=a"), "15000-16000"},
+		"silent for long":     {prompt("0 e=ps,sta=p", "5000 e=t,sta=p"), "0-5000"},
+	} {
+		t.Run(name, func(t *testing.T) {
+			b := newBench(t)
+			b.play(seat("a", "ann"), "s", c.reports)
+			b.Flush(epoch.Add(20 * time.Second))
+			if got := outline(b.series["ann"].Samples); got != c.want {
+				t.Errorf("got  %s\nwant %s", got, c.want)
+			}
+		})
+	}
+}
+
 func TestSilentSessionsAreForgotten(t *testing.T) {
 	b := newBench(t)
 	b.play(seat("a", "ann"), "s", []sent{hello, {2, 1000, 1000, "e=t,sta=p"}})

@@ -69,6 +69,9 @@ func (q *sequencer) release(now time.Time) (due []Report) {
 	return due
 }
 
+// expire ends the wait of the reports that are held.
+func (q *sequencer) expire() { q.heldSince = time.Time{} }
+
 // missesSome reports whether reports before r have yet to come. Totals make up for those, so a report with bsda does not wait.
 func (q *sequencer) missesSome(r Report) bool {
 	if r.StalledMs != absent {

@@ -76,11 +76,16 @@ func (p *session) take(now time.Time) (samples []evidence.Sample) {
 		samples = append(samples, p.step(max(at, p.until), r)...)
 	}
 	if p.unconfirmed() && now.UnixMilli()-p.until >= evidence.Interval.Milliseconds() {
-		same := p.last
-		same.Event = ""
-		samples = append(samples, p.step(min(now.UnixMilli(), p.stallBegan+maxUnconfirmedMs), same)...)
+		samples = append(samples, p.carryOn(min(now.UnixMilli(), p.stallBegan+maxUnconfirmedMs))...)
 	}
 	return samples
+}
+
+// carryOn returns the samples up to a time, if nothing has changed since the last report.
+func (p *session) carryOn(at int64) []evidence.Sample {
+	same := p.last
+	same.Event = ""
+	return p.step(max(at, p.until), same)
 }
 
 // unconfirmed reports whether a stall goes on that no report will tell of before it ends.
@@ -91,12 +96,16 @@ func (p *session) unconfirmed() bool {
 // pending reports whether take may return samples without another report.
 func (p *session) pending() bool { return len(p.order.held) > 0 || p.unconfirmed() }
 
-// begin takes the first report as the baseline. That is in the middle of a session if the API has restarted.
+// begin takes the first report as the baseline. That is in the middle of a session if the API has restarted. A stall is
+// counted by the process that hears of its beginning.
 func (p *session) begin(at int64, r Report) {
 	p.until = at
 	p.counted = totals{max(r.Stalls, 0), max(r.StalledMs, 0), max(r.DroppedFrames, 0)}
 	if r.State == rebuffering && (r.Sequence > 0 || r.StalledMs != absent) {
-		p.stalled, p.stallBegan = true, at
+		p.stalled, p.stallBegan, p.stallShown = true, at, r.Event != stateEvent
+		if !p.stallShown && r.Stalls > 0 {
+			p.counted.stalls--
+		}
 	}
 }
 
@@ -122,7 +131,7 @@ func (p *session) step(at int64, r Report) (samples []evidence.Sample) {
 		p.until++
 	}
 	if stalled && !p.stalled {
-		p.stallBegan, p.stallShown = at, false
+		p.stallBegan, p.stallShown = at, len(samples) > 0 && samples[len(samples)-1].Stalls > 0
 	}
 	p.noteStart(at, r)
 	p.last, p.stalled = r, stalled
@@ -155,7 +164,7 @@ func (p *session) sample(at int64, r Report, stalled bool) (s evidence.Sample, w
 		if r.Stalls == absent && s.StalledMs > 0 && !p.stalled {
 			s.Stalls = 1
 		}
-		p.ahead = totals{}
+		p.ahead, p.stallShown = totals{}, p.stallShown || s.Stalls > 0
 	} else {
 		s.StalledMs, s.Stalls = p.stallByStates(at, r, stalled)
 		p.ahead.stalledMs += s.StalledMs

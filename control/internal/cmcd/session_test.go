@@ -90,6 +90,14 @@ func TestSamples(t *testing.T) {
 		"totals make up for lost reports, and those from before the first are not counted": {
 			[]sent{{7, 0, 0, "e=t,bl=(900),bsa=(3),bsda=(9000),sta=p"}, {12, 9000, 9000, "e=t,bl=(900),bsa=(5),bsda=(11000),sta=p"}},
 			"0-9000 stalled=2000 stalls=2"},
+		"after a restart, a stall that begins with the first report is counted": {
+			[]sent{{2, 0, 0, "e=ps,bsa=(1),bsda=(500),sta=r"}, {3, 2000, 2000, "e=t,bsa=(1),bsda=(2500),sta=r"}}, "0-2000 stalled=2000 stalls=1"},
+		"also without totals": {
+			[]sent{{2, 0, 0, "e=ps,sta=r"}, {3, 3000, 3000, "e=ps,sta=p"}}, "0-3000 stalled=3000 stalls=1"},
+		"one that began before the restart is not counted again": {
+			[]sent{{3, 0, 0, "e=t,bsa=(1),bsda=(2500),sta=r"}, {4, 2000, 2000, "e=t,bsa=(1),bsda=(4500),sta=r"}}, "0-2000 stalled=2000"},
+		"nor without totals": {
+			[]sent{{3, 0, 0, "e=t,sta=r"}, {4, 3000, 3000, "e=ps,sta=p"}}, "0-3000 stalled=3000"},
 		"reports that are late, reordered and repeated": {
 			[]sent{{0, 0, 0, "e=t,sta=p"}, {3, 9000, 9000, "e=ps,sta=p"}, {2, 5000, 9010, "e=t,sta=r"}, {1, 2000, 9020, "e=ps,sta=r"},
 				{1, 2000, 9500, "e=ps,sta=r"}, {4, 10000, 10000, "e=t,sta=p"}},

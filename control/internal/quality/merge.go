@@ -53,6 +53,11 @@ func extend(s *evidence.Series, part evidence.Series) {
 	if len(part.Samples) > 0 && endOf(part) < end && s.Encoder != nil {
 		part.Encoder = nil // the series has a newer one
 	}
+	if s.Observer == evidence.Player {
+		part.Samples = slices.Clone(part.Samples)
+		yieldToStall(s.Samples, part.Samples)
+		yieldToStall(part.Samples, s.Samples)
+	}
 	if len(s.Samples) > 0 && len(part.Samples) > 0 && part.Samples[0].From < s.Samples[len(s.Samples)-1].From {
 		known := s.Samples
 		missing := slices.DeleteFunc(slices.Clone(part.Samples), func(sample evidence.Sample) bool { return covers(known, sample) })
@@ -62,6 +67,19 @@ func extend(s *evidence.Series, part evidence.Series) {
 	s.Extend(part)
 	if s.Observer != evidence.Ingest {
 		s.Samples = mergeRuns(s.Samples, func(a, b evidence.Sample) bool { return !a.Troubled() && a.Upstream != evidence.Publisher })
+	}
+}
+
+// yieldToStall shortens the good end of a player's samples if others have a stall at that time. An API that stops assumes that
+// its players play on, but the reports of a stall may come later, or to another instance.
+func yieldToStall(samples, others []evidence.Sample) {
+	if len(samples) == 0 {
+		return
+	}
+	last := &samples[len(samples)-1]
+	i := slices.IndexFunc(others, func(s evidence.Sample) bool { return s.StalledMs > 0 && s.From > last.From })
+	if i >= 0 && !last.Troubled() && last.To-others[i].From <= cmcd.MaxAssumed.Milliseconds() {
+		last.To = min(last.To, others[i].From)
 	}
 }
 
