@@ -16,6 +16,7 @@ type encoder struct {
 
 	warnings media.Warnings
 	lost     atomic.Uint64 // packets
+	losses   atomic.Uint64 // how often packets were lost or a frame was damaged
 	timedOut atomic.Bool   // its connection has ended in silence
 
 	// b.mu guards these.
@@ -23,6 +24,7 @@ type encoder struct {
 	kind, peer string    // empty until it is accepted
 	since      time.Time
 	meter      meter
+	longGroup  *media.Warning // the writer's warning about the current group, which waits for the end of that
 }
 
 // errReplaced ends an encoder that has come back over another connection.
@@ -62,9 +64,8 @@ func (e *encoder) Sample(t *media.Track, s media.Sample) error {
 		e.heard = time.Now()
 		e.b.sendingLocked()
 		e.b.input.Sample(e.heard, t, s)
-		if e.meter.add(e.heard, t, s) > longKeyInterval {
-			e.Warn(warnKeys)
-		}
+		e.meter.add(e.heard, t, s)
+		e.checkKeysLocked(t, s)
 		err := w.Sample(e.heard, t, s)
 		if errors.Is(err, moq.ErrEvicted) { // its newest groups alone have passed the ceiling of its cache
 			e.b.lease.overflow(e.heard)

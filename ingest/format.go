@@ -35,6 +35,7 @@ func (r *frameRate) add(dts time.Duration) {
 type trackFormat struct {
 	track *media.Track
 	rate  frameRate
+	keys  keyFrames
 }
 
 // formats describes the tracks that are listed.

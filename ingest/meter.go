@@ -1,7 +1,6 @@
 package ingest
 
 import (
-	"maps"
 	"net"
 	"slices"
 	"time"
@@ -9,12 +8,8 @@ import (
 	"github.com/moqmesh/moqmesh/media"
 )
 
-const (
-	// rateSeconds is the time over which a bitrate is averaged: several key frames.
-	rateSeconds = 10
-	// longKeyInterval is the longest interval of key frames that gets no warning.
-	longKeyInterval = 5 * time.Second
-)
+// rateSeconds is the time over which a bitrate is averaged: several key frames.
+const rateSeconds = 10
 
 // The warnings of the ingest, beside those of package media.
 var (
@@ -30,16 +25,13 @@ type meter struct {
 	second  int64                   // since began, that is being counted
 	seconds [rateSeconds + 1]uint64 // bytes of that and those before it, in a ring
 
-	keys   map[*media.Track]keyFrames // of the video tracks that are listed
 	tracks []trackFormat
 }
 
-type keyFrames struct{ last, interval time.Duration }
-
-// add counts a sample. If it is a key frame, it returns the time since the one before.
-func (m *meter) add(now time.Time, t *media.Track, s media.Sample) (interval time.Duration) {
+// add counts a sample.
+func (m *meter) add(now time.Time, t *media.Track, s media.Sample) {
 	if m.began.IsZero() {
-		m.began, m.keys = now, make(map[*media.Track]keyFrames)
+		m.began = now
 	}
 	m.advance(now)
 	m.bytes += uint64(len(s.Payload))
@@ -47,19 +39,10 @@ func (m *meter) add(now time.Time, t *media.Track, s media.Sample) (interval tim
 	if i := m.index(t); i >= 0 && t.Video {
 		m.tracks[i].rate.add(t.Time(s.DTS))
 	}
-	if !t.Video || !s.Key {
-		return 0
-	}
-	if before, ok := m.keys[t]; ok {
-		interval = max(0, t.Time(s.DTS)-before.last)
-	}
-	m.keys[t] = keyFrames{t.Time(s.DTS), interval}
-	return interval
 }
 
 // keep takes the list of tracks, and forgets all others.
 func (m *meter) keep(tracks []*media.Track) {
-	maps.DeleteFunc(m.keys, func(t *media.Track, _ keyFrames) bool { return !slices.Contains(tracks, t) })
 	listed := make([]trackFormat, len(tracks))
 	for i, t := range tracks {
 		listed[i].track = t
@@ -98,14 +81,17 @@ func (m *meter) bitrate(now time.Time) uint64 {
 
 // keyInterval is the longest among the last intervals of the video tracks.
 func (m *meter) keyInterval() (longest time.Duration) {
-	for _, k := range m.keys {
-		longest = max(longest, k.interval)
+	for _, f := range m.tracks {
+		longest = max(longest, f.keys.interval)
 	}
 	return longest
 }
 
 // Warn implements [media.Warner]. It needs no lock.
 func (e *encoder) Warn(w media.Warning) {
+	if w.Kind == media.WarnDamaged || w == warnLoss {
+		e.losses.Add(1)
+	}
 	switch {
 	case !e.warnings.Add(w):
 	case w.Kind == media.WarnTrack:

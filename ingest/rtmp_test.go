@@ -159,7 +159,7 @@ func TestRTMPFaultCostsOneMessage(t *testing.T) {
 	late := videoFrame + idr(300)
 	falseSize := media.Warning{
 		Kind: media.WarnDamaged, Reason: "video: a NAL unit is longer than its frame",
-		Advice: "look for loss on the way from the encoder, and with SRT raise the latency; a file is damaged",
+		Advice: "look for loss or damage on the way from the encoder, and with SRT raise the latency",
 	}
 	for name, tc := range map[string]struct {
 		sent     []byte

@@ -47,6 +47,6 @@ func (b *broadcast) takeIfSilent(now time.Time, disconnect func()) (e *encoder, 
 	b.w.Restart()
 	b.lease.setQueued(0)
 	b.encoder = &encoder{b: b, close: disconnect, heard: now}
-	b.w.Warn = b.encoder.Warn
+	b.w.Warn = b.encoder.writerWarnsLocked
 	return b.encoder, time.Time{}
 }

@@ -14,14 +14,15 @@ type indexer struct {
 	*hlsindex.Author
 	now     time.Time     // of the current sample
 	named   bool          // the catalog names the index tracks
+	warned  bool          // the current group of video has been reported as too long
 	samples []cmaf.Sample // a buffer
 }
 
 func newIndexer(w *Writer) *indexer {
-	warned := false
+	x := new(indexer)
 	longGroup := func(track string, target time.Duration) {
-		if !warned {
-			warned = true
+		if !x.warned {
+			x.warned = true
 			w.warn(Warning{WarnLongGroup, fmt.Sprintf("%s: key frames are more than %v apart, so some HLS segments begin without one", track, target),
 				"have the encoder send key frames at a fixed interval, such as 2 s"})
 		}
@@ -29,7 +30,8 @@ func newIndexer(w *Writer) *indexer {
 	badTime := func(track string, err error) {
 		w.warn(Warning{WarnTimestamp, track + ": " + err.Error(), "have the encoder keep sending audio and video when its input pauses"})
 	}
-	return &indexer{Author: hlsindex.NewAuthor(w.b, hlsindex.Options{Target: w.HLSTarget, Part: w.HLSPart, LongGroup: longGroup, BadTime: badTime})}
+	x.Author = hlsindex.NewAuthor(w.b, hlsindex.Options{Target: w.HLSTarget, Part: w.HLSPart, LongGroup: longGroup, BadTime: badTime})
+	return x
 }
 
 func (x *indexer) list(tracks []*outgoing) error {
@@ -42,6 +44,9 @@ func (x *indexer) list(tracks []*outgoing) error {
 
 // add takes the frame of size bytes that a track has just written.
 func (x *indexer) add(o *outgoing, size int, samples []Sample) error {
+	if o.Video && o.frames == 1 {
+		x.warned = false
+	}
 	x.samples = x.samples[:0]
 	for _, s := range samples {
 		x.samples = append(x.samples, cmaf.Sample{DTS: s.DTS, PTS: s.PTS, Duration: s.Duration, Payload: s.Payload})

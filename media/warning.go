@@ -32,7 +32,7 @@ const (
 // Advice that fits several warnings.
 const (
 	adviceKeys    = `have the encoder send a key frame every one or two seconds, in ffmpeg with "-g 50"`
-	adviceDamaged = "look for loss on the way from the encoder, and with SRT raise the latency; a file is damaged"
+	adviceDamaged = "look for loss or damage on the way from the encoder, and with SRT raise the latency"
 	adviceRemux   = `write the input anew, in ffmpeg with "-c copy"`
 	adviceEvents  = "send fewer or smaller events"
 	adviceClock   = "check the clock of the encoder, and what rewrites its timestamps on the way"

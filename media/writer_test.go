@@ -157,7 +157,7 @@ func TestWriterNamesItsRun(t *testing.T) {
 	}
 }
 
-// TestWriterWarnsOfLongGroups: once, when key frames get further apart than the first two.
+// TestWriterWarnsOfLongGroups: once for each, when key frames get further apart than the first two.
 func TestWriterWarnsOfLongGroups(t *testing.T) {
 	b := newBench(t)
 	var kinds []string
@@ -166,9 +166,9 @@ func TestWriterWarnsOfLongGroups(t *testing.T) {
 		if at == 6000 && kinds != nil {
 			t.Errorf("warnings %v while key frames are 2 s apart", kinds)
 		}
-		b.check(b.w.Sample(b.now, b.video, Sample{DTS: at, PTS: at, Key: at%2000 == 0 && at <= 6000, Payload: []byte{1}}))
+		b.check(b.w.Sample(b.now, b.video, Sample{DTS: at, PTS: at, Key: at%2000 == 0 && at <= 6000 || at == 14_000, Payload: []byte{1}}))
 	}
-	if !slices.Equal(kinds, []string{WarnLongGroup}) {
+	if !slices.Equal(kinds, []string{WarnLongGroup, WarnLongGroup}) {
 		t.Errorf("warnings %v", kinds)
 	}
 }
