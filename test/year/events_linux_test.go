@@ -40,6 +40,7 @@ var events = map[string]event{
 	"expiry":  {happen: letCertificateExpire, longOnly: true},
 	"power":   {happen: cutPower, longOnly: true},
 	"front":   {happen: hangFront, longOnly: true},
+	"orphans": {happen: killFront, longOnly: true},
 	"restart": {happen: restart, longOnly: true},
 }
 
@@ -101,13 +102,22 @@ func hangPart(y *year) {
 	y.monitor.awaitAlert(began, condition.PartHung)
 }
 
-// hangFront stops "moqmesh up" itself, and then does what the unit's watchdog does.
+// hangFront stops "moqmesh up" itself, and then does what the unit's watchdog does. With KillMode=mixed, the parts get SIGKILL
+// as soon as the main process has exited (systemd.kill(5)).
 func hangFront(y *year) {
 	began := time.Now()
 	y.process.Signal(syscall.SIGSTOP)
 	y.monitor.awaitOutage(began, surely)
+	cutPower(y)
+}
+
+// killFront kills "moqmesh up" outside systemd. Its parts then shut down all at once: they save their usage, but the ingest can
+// pass on a frame after the archive has stopped.
+func killFront(y *year) {
+	began := time.Now()
 	y.process.Kill()
 	y.start()
+	y.ledger.mayLoseRecording(began.Add(-framePeriod))
 }
 
 // breakProgram makes an outage that the server cannot heal.
