@@ -52,7 +52,7 @@ var timeouts = []error{
 }
 
 // endedWith notes the error that has ended the encoder's connection. Only [receiveSRT] ends without one, at a timeout.
-// If the ingest has ended it, as it does when it stops or the broadcast is refused, the series ends without a word against
+// If the ingest has ended it, as it does when the broadcast is refused or unwatched, the series ends without a word against
 // the encoder.
 func (e *encoder) endedWith(err error) {
 	refused := e.b.up.b.Err() != nil // RTMP is then interrupted by a deadline, which looks like a timeout

@@ -110,6 +110,7 @@ func (s *Server) start(ctx context.Context) (run func(context.Context) error, er
 		defer s.endAll()
 		defer context.AfterFunc(ctx, func() {
 			s.restarting.Store(service.Restarting(ctx))
+			s.inputs.Interrupt(time.Now())
 			stop()
 		})()
 		return g.Wait()

@@ -17,6 +17,9 @@ const (
 	Lost   = "lost"   // by a timeout
 )
 
+// Stopped is the [Sample.Switch] of an ingest that has shut down while its encoder was sending.
+const Stopped = "stopped"
+
 // Sample is what one observer has measured between two moments. Absent fields are zero, or do not apply to the observer.
 // Its JSON is both uploaded and stored.
 type Sample struct {
@@ -37,7 +40,7 @@ type Sample struct {
 	// Upstream is the [Series.Hop] of the relay that the broadcast came from at the start of the sample, or [Publisher]. If a
 	// stall has outlasted that route, it is the one on which the stall began. "" = unknown.
 	Upstream string `json:"upstream,omitempty"`
-	// Switch is why the broadcast left that route, as a route.Cause, or [Closed] or [Lost]; "" = it did not.
+	// Switch is why the broadcast left that route, as a route.Cause, or [Closed], [Lost] or [Stopped]; "" = it did not.
 	Switch string `json:"switch,omitempty"`
 
 	Network `json:"network,omitzero"`

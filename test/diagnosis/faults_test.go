@@ -111,7 +111,7 @@ func playCase(t *testing.T, p plan, film string) outcome {
 	awaitPlayback(t, v)
 	v.leave()
 	seen := v.screen.read()
-	r.endShow()
+	r.endShow(t)
 	r.flush(t)
 
 	stream, viewer := r.answers(t, began)

@@ -107,12 +107,23 @@ func (r *route) token(t *testing.T, kind, subject string) string {
 	return r.Call(t, "POST", "/v1/tokens/"+kind, r.Account, body)["token"].(string)
 }
 
-// endShow stops the encoder as its user would.
-func (r *route) endShow() {
+// endShow stops the encoder as its user would, and waits until the fleet knows. An ingest that is stopped before has cut the show short.
+func (r *route) endShow(t *testing.T) {
+	lossless := r.plan.networks[0]
+	lossless.Loss = 0 // SRT says goodbye only once
+	r.networks[0].Reshape(lossless)
 	r.encoder.Process.Stop(syscall.SIGINT, testproc.Timeout)
 	if r.publisher != nil {
 		_ = r.publisher.Wait(testproc.Timeout) // it ends with its input
+		return
 	}
+	testproc.Eventually(t, "the ingest has no encoder", func() error {
+		list, err := testfleet.Get(r.Ingest.InternalURL("/encoders"))
+		if err == nil && strings.Contains(list, "broadcast") {
+			return testproc.ErrNotYet
+		}
+		return err
+	})
 }
 
 // flush has all evidence stored, by stopping every part in order. It leaves only the API running, in a new process.

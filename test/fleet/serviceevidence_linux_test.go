@@ -124,6 +124,7 @@ func TestServicesReportEvidence(t *testing.T) {
 	for _, part := range services {
 		part.Stop()
 	}
+	tap.await(t, evidence.Ingest, "that it has cut the show short", func(s evidence.Sample) bool { return s.Switch == evidence.Stopped })
 	for _, s := range tap.all() {
 		if !s.Ended || s.Path != f.Scope+"/cam" {
 			t.Errorf("%s: the series of %q has ended: %t", s.Observer, s.Path, s.Ended)

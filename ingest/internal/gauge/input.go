@@ -194,6 +194,17 @@ func (in *Input) Close(now time.Time) {
 	in.closed = true
 }
 
+// interrupt ends the series for good, because the ingest shuts down.
+func (in *Input) interrupt(now time.Time) {
+	in.mu.Lock()
+	defer in.mu.Unlock()
+	if in.link != nil {
+		in.sample.Switch = evidence.Stopped
+	}
+	in.endLocked(now)
+	in.closed = true
+}
+
 // endLocked ends the series at its last frame, since the time after that is no stall unless the connection was lost.
 func (in *Input) endLocked(now time.Time) {
 	if in.series.ID == "" {

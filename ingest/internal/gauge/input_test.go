@@ -118,6 +118,12 @@ func TestInput(t *testing.T) {
 			},
 			stalledS: 19.5, connection: evidence.Lost,
 		},
+		"the ingest stops": {
+			events: func(s *studio) { s.set.Interrupt(s.now); s.send(second); s.in.Disconnect(s.now, false, patience) }, connection: evidence.Stopped,
+		},
+		"the ingest stops after the encoder has closed": {
+			events: func(s *studio) { s.in.Disconnect(s.now, false, patience); s.set.Interrupt(s.now) }, connection: evidence.Closed,
+		},
 		"is replaced": {events: func(s *studio) { s.run(2 * second); s.connect(); s.send(second) }, stalledS: 1.5, connection: evidence.Lost},
 		"on demand": {
 			events: func(s *studio) {

@@ -60,6 +60,13 @@ func (set *Inputs) Take(now time.Time, load evidence.Load) (taken []evidence.Ser
 	return taken
 }
 
+// Interrupt closes all inputs. Call it before the ingest disconnects their encoders to shut down.
+func (set *Inputs) Interrupt(now time.Time) {
+	for _, in := range set.list() {
+		in.interrupt(now)
+	}
+}
+
 // Stop closes all inputs, and returns the last parts of their series.
 func (set *Inputs) Stop(now time.Time, load evidence.Load) []evidence.Series {
 	for _, in := range set.list() {
