@@ -9,6 +9,7 @@
 package diagnosis
 
 import (
+	"slices"
 	"time"
 
 	"github.com/moqmesh/moqmesh/internal/controlapi/apitypes"
@@ -57,11 +58,14 @@ type Path struct {
 	all        []*evidence.Series
 	byObserver map[evidence.Observer][]*evidence.Series
 	byHop      map[string][]*evidence.Series // those of relays
+	// interruptions are also in the series of their ingests, as stalls.
+	interruptions []interruption
 }
 
 // NewPath indexes the series of a stream, which must not change afterwards. It ignores those of viewers.
 func NewPath(stream []evidence.Series) *Path {
 	p := &Path{byObserver: make(map[evidence.Observer][]*evidence.Series), byHop: make(map[string][]*evidence.Series)}
+	stream = slices.Clone(stream) // interruptions are added to the copy
 	for i := range stream {
 		s := &stream[i]
 		if len(s.Samples) == 0 || s.Observer.OfViewer() {
@@ -72,6 +76,10 @@ func NewPath(stream []evidence.Series) *Path {
 		if s.Observer == evidence.Relay {
 			p.byHop[s.Hop] = append(p.byHop[s.Hop], s)
 		}
+	}
+	p.interruptions = findInterruptions(p.byObserver[evidence.Ingest])
+	for _, i := range p.interruptions {
+		i.ingest.Samples = slices.Concat(i.ingest.Samples, i.samples())
 	}
 	return p
 }

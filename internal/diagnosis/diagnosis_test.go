@@ -172,15 +172,57 @@ var cases = []struct {
 	}, "good", "viewer_device"},
 	{"a device that drops frames", func(s *scene) { at(s.player).DroppedFrames = 90 }, "good", "viewer_device"},
 	{"an HLS player that runs dry", func(s *scene) {
-		s.add(newSeries(evidence.HLS, "hls-7", "", "7001"))
-		s.session.Samples, s.player.Transport = nil, "hls"
+		s.watchHLS()
 		freeze(s.player)
 	}, "good", "viewer_connection"},
 	{"an HLS player that stalls a segment after the encoder", func(s *scene) {
-		freeze(s.ingest, s.origin, s.edge, s.add(newSeries(evidence.HLS, "hls-7", "", "7001")))
-		s.session.Samples, s.player.Transport = nil, "hls"
+		freeze(s.ingest, s.origin, s.edge, s.watchHLS())
 		s.player.Samples[faulty+2].StalledMs = 2000
 	}, "encoder ingest-7", "encoder ingest-7"},
+	{"an HLS player that waits for the playlist to end after the show", func(s *scene) {
+		end(s.ingest, s.origin, s.edge, s.watchHLS())
+		s.player.Samples[faulty+1].StalledMs, s.player.Samples[faulty+2].StalledMs = 5000, 2800
+	}, "good", "good"},
+	{"the same after the show of a publisher without an ingest", func(s *scene) {
+		s.ingest.Samples = nil
+		end(s.origin, s.edge, s.watchHLS())
+		s.player.Samples[faulty+1].StalledMs = 5000
+	}, "good", "good"},
+	{"an HLS player whose server has left a show that goes on", func(s *scene) {
+		end(s.watchHLS())
+		s.player.Samples[faulty+3].StalledMs = 5000
+	}, "good", "unknown"},
+	{"an HLS player that stalls in the recording, long after the show", func(s *scene) {
+		end(s.ingest, s.origin, s.edge, s.watchHLS())
+		s.player.Samples[intervals-1].StalledMs = 5000
+	}, "good", "unknown"},
+	{"an encoder that is killed, and returns after the ingest has given up", func(s *scene) {
+		s.interrupt(evidence.Closed, 3)
+		freeze(s.player)
+	}, "encoder ingest-7", "encoder ingest-7"},
+	{"an encoder that closes its connection, and begins another show later", func(s *scene) { s.interrupt(evidence.Closed, 13) }, "good", "good"},
+	{"a show that ends properly, and another", func(s *scene) { s.interrupt("", 1) }, "good", "good"},
+	{"an ingest that is restarted", func(s *scene) {
+		s.interrupt(evidence.Stopped, 2)
+		freeze(s.player)
+	}, "relay ingest-7", "relay ingest-7"},
+	{"a server that is stopped, which the player takes for the end", func(s *scene) {
+		s.interrupt(evidence.Stopped, intervals-faulty)
+		end(s.session, s.player)
+	}, "relay ingest-7", "relay ingest-7"},
+	{"a server that is stopped after the viewer has left", func(s *scene) {
+		s.interrupt(evidence.Stopped, intervals-faulty)
+		s.session.Samples, s.player.Samples = s.session.Samples[:faulty-2], s.player.Samples[:faulty-2]
+	}, "relay ingest-7", "good"},
+	{"a standby's ingest that is stopped", func(s *scene) {
+		spare := s.add(newSeries(evidence.Ingest, "spare-7", "", ""))
+		end(spare)
+		spare.Samples[faulty-1].Switch = evidence.Stopped
+	}, "good", "good"},
+	{"a viewer who waits for a key frame after the connection has recovered", func(s *scene) {
+		at(s.session).LostPackets = 250
+		at(s.player).StalledMs, s.player.Samples[faulty+1].StalledMs, s.player.Samples[faulty+2].StalledMs = 5000, 5000, 3000
+	}, "good", "viewer_connection"},
 	{"a player that makes up stalls, without a session", func(s *scene) {
 		s.session.Samples = nil
 		freeze(s.player)
@@ -305,6 +347,31 @@ func TestFigures(t *testing.T) {
 	}
 }
 
+func TestLengthOfAnInterruption(t *testing.T) {
+	for pause, want := range map[int]float64{3: 14.5, intervals - faulty: 59.5} {
+		s := newScene()
+		s.interrupt(evidence.Stopped, pause)
+		stream, _ := s.split()
+		if a := Stream(later(), stream); a.ImpairedS != want || !strings.Contains(a.Summary, "shut down") {
+			t.Errorf("got %+v, want %v s", a, want)
+		}
+		if len(stream[0].Samples) != faulty || s.ingest.Samples[:faulty+1][faulty].StalledMs > 0 {
+			t.Error("the evidence was changed")
+		}
+	}
+}
+
+// A session stays open while its player is paused or hidden.
+func TestTimeWatched(t *testing.T) {
+	s := newScene()
+	end(s.player)
+	unreported := s.add(newSeries(evidence.Session, "edge-7", "7002", ""))
+	unreported.Samples = unreported.Samples[intervals-2:]
+	if _, viewer := s.split(); Describe(later(), viewer).WatchedS != 60 {
+		t.Errorf("got %+v, want the player's 50 s, and the 10 s of a session without reports", Describe(later(), viewer))
+	}
+}
+
 // Whatever observers claim, such as routes that form a loop, there is an answer.
 func TestRandomEvidence(t *testing.T) {
 	for seed := range uint64(300) {
@@ -335,5 +402,6 @@ func scramble(r *rand.Rand, s *evidence.Series) {
 		sample.DroppedGroups, sample.DroppedFrames, sample.LostPackets = sometimes(5), sometimes(200), sometimes(600)
 		sample.Busy, sample.Congested = float64(sometimes(100))/100, float64(sometimes(100))/100
 		sample.Upstream = []string{"", evidence.Publisher, "7001", "7002"}[r.IntN(4)]
+		sample.Switch = []string{"", evidence.Closed, evidence.Lost, evidence.Stopped}[sometimes(4)]
 	}
 }

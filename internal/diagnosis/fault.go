@@ -21,6 +21,7 @@ const (
 	poorLink                     // between two parts of the fleet
 	overloaded                   // a relay or service
 	died                         // likewise
+	shutDown                     // an ingest, while its encoder was sending
 	poorConnection               // of the viewer
 	slowDevice                   // of the viewer
 )
@@ -30,6 +31,7 @@ type cause struct {
 	reason   reason
 	at       *evidence.Series // of the first observer that shows the fault
 	upstream *evidence.Series // of the sending end of a link
+	presumed bool             // nothing shows this reason, but the evidence rules out the others
 }
 
 func (c cause) place() apitypes.Place {
@@ -40,7 +42,7 @@ func (c cause) place() apitypes.Place {
 		return apitypes.PlaceUplink
 	case poorLink:
 		return apitypes.PlaceLink
-	case overloaded, died:
+	case overloaded, died, shutDown:
 		if c.at.Observer == evidence.Transcoder {
 			return apitypes.PlaceTranscoder
 		}
@@ -108,7 +110,7 @@ func causes(s *evidence.Series, first, end int, harm func(evidence.Sample) int64
 	for i := range all {
 		all[i] = blame(stall{s, first + centreOf(s.Samples[first:end], i, harm)})
 		goesOn := i > 0 && all[i-1].known() && (proven || stalledThroughout(s.Samples[first+i-1]))
-		proven = all[i].known()
+		proven = all[i].known() && !all[i].presumed
 		if !proven && goesOn {
 			all[i] = all[i-1]
 		}

@@ -79,13 +79,7 @@ func roundShare(share float64) float64 { return math.Round(10_000*share) / 10_00
 
 // Points returns the chart of the stream.
 func (p *Path) Points(q Question, step time.Duration) []apitypes.QualityPoint {
-	sources := p.byObserver[evidence.Ingest]
-	if !measured(sources, q.period()) {
-		sources = slices.DeleteFunc(slices.Clone(p.byObserver[evidence.Relay]), func(s *evidence.Series) bool {
-			return s.Samples[0].Upstream != evidence.Publisher || s.Samples[0].Transcoded
-		})
-	}
-	return points(q, step, sources, p.all)
+	return points(q, step, p.entries(q.period()), p.all)
 }
 
 // ViewerPoints returns the chart of a viewer.
@@ -113,7 +107,7 @@ func Describe(q Question, series []evidence.Series) (out apitypes.Viewer) {
 	if all, last := totals(slices.Concat(v.sessions, v.players), q.period()); last != nil {
 		out.FirstSeen, out.LastSeen = moment(all.From), moment(all.To)
 	}
-	out.WatchedS = seconds(max(coveredMs(v.sessions, q.period()), coveredMs(v.players, q.period())))
+	out.WatchedS = seconds(coveredMs(v.witnesses(), q.period()))
 	return out
 }
 

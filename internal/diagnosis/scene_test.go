@@ -98,6 +98,31 @@ func kill(all ...*evidence.Series) {
 	}
 }
 
+// end closes series at the start of the faulty interval.
+func end(all ...*evidence.Series) {
+	for _, s := range all {
+		s.Samples = s.Samples[:faulty]
+	}
+}
+
+// interrupt ends the broadcast at the start of the faulty interval, for a reason as in [evidence.Sample.Switch]. It begins again,
+// in new series, after some intervals.
+func (s *scene) interrupt(why string, pause int) {
+	for _, series := range []*evidence.Series{s.ingest, s.origin, s.edge} {
+		again := *series
+		again.ID, again.Samples = series.ID+"/again", series.Samples[faulty+pause:]
+		s.add(&again)
+		end(series)
+	}
+	s.ingest.Samples[faulty-1].Switch = why
+}
+
+// watchHLS has the viewer watch in an HLS player, and returns the series of the HLS server.
+func (s *scene) watchHLS() *evidence.Series {
+	s.session.Samples, s.player.Transport = nil, "hls"
+	return s.add(newSeries(evidence.HLS, "hls-7", "", "7001"))
+}
+
 // later is an operator's question about the whole scene, the next day.
 func later() Question {
 	return Question{From: start, To: start.Add(time.Hour), Now: start.Add(24 * time.Hour), Operator: true, Region: func(string) string { return "east" }}

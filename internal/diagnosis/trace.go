@@ -1,6 +1,7 @@
 package diagnosis
 
 import (
+	"slices"
 	"time"
 
 	"github.com/moqmesh/moqmesh/internal/evidence"
@@ -38,7 +39,7 @@ func (p *Path) trace(now time.Time, at stall) cause {
 func abandoned(candidates []*evidence.Series, in span) (ingest *evidence.Series) {
 	var last evidence.Sample
 	for _, s := range candidates {
-		if final := s.Samples[len(s.Samples)-1]; len(during(s, in.widened())) > 0 && final.To > last.To {
+		if final := finalSample(s); len(during(s, in.widened())) > 0 && final.To > last.To {
 			ingest, last = s, final
 		}
 	}
@@ -77,6 +78,16 @@ func (p *Path) sources(path string, transcoded bool) (found []*evidence.Series) 
 	return found
 }
 
+// entries returns the series of the parts at which the stream entered the fleet in a span: ingests, or else its publishers' relays.
+func (p *Path) entries(in span) []*evidence.Series {
+	if ingests := p.byObserver[evidence.Ingest]; measured(ingests, in) {
+		return ingests
+	}
+	return slices.DeleteFunc(slices.Clone(p.byObserver[evidence.Relay]), func(s *evidence.Series) bool {
+		return s.Samples[0].Upstream != evidence.Publisher || s.Samples[0].Transcoded
+	})
+}
+
 // matching returns those series that are about a broadcast, or about its transcoded renditions.
 func matching(all []*evidence.Series, path string, transcoded bool) (found []*evidence.Series) {
 	for _, s := range all {
@@ -113,6 +124,8 @@ func blameSource(at stall) cause {
 	own := signs(samples)
 	c := cause{at: at.series}
 	switch {
+	case at.sample().Switch == evidence.Stopped && at.sample().Frames == 0:
+		c.reason = shutDown
 	case explains(own.PausedMs, at.sample().StalledMs):
 		c.reason = overloaded
 	case own.Impaired():

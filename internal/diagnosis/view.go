@@ -36,6 +36,8 @@ func during(s *evidence.Series, in span) []evidence.Sample {
 	return s.Samples[first:end]
 }
 
+func finalSample(s *evidence.Series) evidence.Sample { return s.Samples[len(s.Samples)-1] }
+
 // sum merges samples.
 func sum(samples []evidence.Sample) evidence.Sample {
 	return (&evidence.Series{Samples: samples}).Total()
@@ -125,7 +127,7 @@ func (v *view) noteSilence(now time.Time, s *evidence.Series, in span) {
 	if s.Observer.OfViewer() {
 		delay = Settle
 	}
-	last := s.Samples[len(s.Samples)-1].To
+	last := finalSample(s).To
 	switch {
 	case s.Ended || last >= in.to || last < in.from-delay.Milliseconds():
 	case now.UnixMilli()-last < delay.Milliseconds():

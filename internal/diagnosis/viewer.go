@@ -47,8 +47,9 @@ func (p *Path) Viewer(q Question, series []evidence.Series) apitypes.Answer {
 	v.path, v.now = p, q.Now
 	var found []fault
 	for _, s := range v.players {
-		found = append(found, faults(s, q.period(), minViewerHarmMs, screenHarm, v.blame)...)
+		found = append(found, faults(s, q.period(), minViewerHarmMs, v.harmAt(s), v.blame)...)
 	}
+	found = append(found, v.interruptionFaults(q.period())...)
 	for _, s := range v.sessions {
 		found = append(found, v.sessionFaults(s, q.period())...)
 	}
@@ -58,6 +59,30 @@ func (p *Path) Viewer(q Question, series []evidence.Series) apitypes.Answer {
 		good = "The video played without a freeze."
 	}
 	return answer(q, measured(slices.Concat(v.sessions, v.players), q.period()), found, good)
+}
+
+// witnesses returns the series that tell when the viewer watched: its players, and its sessions without reports. A session stays
+// open while its player is paused or hidden.
+func (v viewer) witnesses() []*evidence.Series {
+	unreported := slices.DeleteFunc(slices.Clone(v.sessions), func(s *evidence.Series) bool {
+		return measured(v.players, span{s.Samples[0].From, finalSample(s).To})
+	})
+	return slices.Concat(v.players, unreported)
+}
+
+// unreported leaves out the faults at times about which a player has reported.
+func (v viewer) unreported(found []fault) []fault {
+	return slices.DeleteFunc(found, func(f fault) bool { return look(v.now, v.players, f.span).covered })
+}
+
+// harmAt returns the measure of harm for a player. One that plays HLS also waits after a show, until its playlist ends.
+func (v viewer) harmAt(player *evidence.Series) func(evidence.Sample) int64 {
+	return func(s evidence.Sample) int64 {
+		if s.StalledMs > 0 && player.Transport == transportHLS && v.path.justOver(spanOf(s)) {
+			return 0
+		}
+		return screenHarm(s)
+	}
 }
 
 // screenHarm returns for how long a player did not show what it should have.
@@ -86,7 +111,7 @@ func (v viewer) sessionFaults(s *evidence.Series, in span) []fault {
 			}
 		}
 	}
-	return slices.DeleteFunc(found, func(f fault) bool { return look(v.now, v.players, f.span).covered })
+	return v.unreported(found)
 }
 
 // presentUntil returns until when a session had its viewer. One that falls silent and never returns has left, as by closing a
@@ -132,7 +157,7 @@ func (v viewer) servers(at *evidence.Series, in span) (found []*evidence.Series,
 		found = v.path.byObserver[evidence.HLS]
 	}
 	for _, s := range v.sessions {
-		open := span{s.Samples[0].From, s.Samples[len(s.Samples)-1].To}
+		open := span{s.Samples[0].From, finalSample(s).To}
 		if !s.Ended {
 			open.to += Settle.Milliseconds()
 		}
@@ -165,8 +190,11 @@ func (v viewer) locate(at stall) cause {
 	}
 	servers, adjacent := v.servers(at.series, in)
 	server, session := look(v.now, servers, in), look(v.now, v.sessions, in)
+	offAir := look(v.now, v.path.interrupted(in), in)
 	harm := max(at.harmAround(screenHarm), at.harmAround(sessionHarm))
 	switch {
+	case explains(offAir.signs.StalledMs, harm):
+		return v.path.trace(v.now, offAir.worst)
 	case explains(server.signs.StalledMs, harm): // the burst after a stall also makes a session wait
 		return v.path.trace(v.now, server.worst)
 	case explains(server.signs.PausedMs, harm):
@@ -203,7 +231,7 @@ func blameLastMile(at stall, server, session view) (c cause, found bool) {
 
 // blameByElimination finds the cause of a player's stall that no measurement of the fleet shows.
 func blameByElimination(at stall, server, session view, adjacent bool) cause {
-	c := cause{reason: unexplained, at: at.series}
+	c := cause{reason: unexplained, at: at.series, presumed: true}
 	hls := at.series.Transport == transportHLS
 	serverCleared := adjacent && server.covered
 	switch {

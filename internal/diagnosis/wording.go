@@ -18,20 +18,20 @@ type wording struct {
 
 // name returns how a sentence refers to an observer. Accounts learn only the kind and the region of a part of the fleet.
 func (w wording) name(s *evidence.Series) string {
-	kind, article := "relay", "a"
+	kind, article, nameInUp := "relay", "a", string(s.Observer)
 	switch s.Observer {
 	case evidence.Player:
 		return "the player"
 	case evidence.Ingest:
 		kind, article = "ingest", "the"
 	case evidence.Transcoder:
-		kind, article = "transcoder", "the"
+		kind, article, nameInUp = "transcoder", "the", "transcode"
 	case evidence.HLS:
 		kind, article = "HLS server", "the"
 	}
 	switch {
 	case !w.q.Operator || s.Node == "":
-	case s.Node == string(s.Observer): // as "moqmesh up" names its ingest and HLS server
+	case s.Node == nameInUp: // "moqmesh up" names its services after their kind
 		return "the " + kind
 	default:
 		return "the " + kind + " " + s.Node
@@ -51,6 +51,9 @@ func (w wording) summary() string {
 	at := w.name(w.f.at)
 	switch w.f.reason {
 	case lateEncoder:
+		if w.encoderLeft() {
+			return "The encoder disconnected during the show."
+		}
 		return "The encoder sent video late or not at all."
 	case poorUplink:
 		return "The encoder's uplink could not carry the stream."
@@ -60,6 +63,8 @@ func (w wording) summary() string {
 		return sentence("%s was overloaded", at)
 	case died:
 		return sentence("%s failed", at)
+	case shutDown:
+		return sentence("%s was shut down or restarted during the show", at)
 	case poorConnection:
 		return "The viewer's connection could not carry the stream."
 	case slowDevice:
@@ -78,6 +83,9 @@ const askOperator = "This was a fault of the service. If it recurs, give its ope
 func (w wording) advice() string {
 	switch w.f.reason {
 	case lateEncoder:
+		if w.encoderLeft() {
+			return "Read the encoder's log for that time: it may have crashed or been restarted."
+		}
 		return "Check the encoder's CPU load and its source. Choose a faster preset, or a lower resolution or frame rate."
 	case poorUplink:
 		return "Lower the bitrate, or use a wired connection. On a lossy uplink, use SRT with a higher latency."
@@ -102,6 +110,8 @@ func (w wording) operatorAdvice() string {
 		return "Check the network between the two. Add a second route, or set the link's capacity so that streams go around it."
 	case w.f.reason == died:
 		return "Read its log, and check its machine."
+	case w.f.reason == shutDown:
+		return "Restart it between shows, and set encoders to reconnect by themselves."
 	case w.f.reason == overloaded && w.f.at.Observer == evidence.Transcoder:
 		return "Add a transcoder, or lower its limits so that it takes fewer streams."
 	case w.f.reason == overloaded && w.signsAt(w.f.at).OutOfBandwidth():
@@ -109,12 +119,14 @@ func (w wording) operatorAdvice() string {
 	case w.f.reason == overloaded:
 		return "Check what else runs on its machine. Give it more CPU, or spread the load over more machines."
 	}
-	return "Check that every relay on the route runs this release with its agent, and that the services have a member.id."
+	return "Look for a restart at that time in the logs. If you have assembled the fleet yourself, check that each relay has its agent, and each service a member.id."
 }
 
 func (w wording) signsAt(s *evidence.Series) evidence.Sample {
 	return signs(during(s, w.f.widened()))
 }
+
+func (w wording) encoderLeft() bool { return w.signsAt(w.f.at).Switch == evidence.Closed }
 
 // evidence lists what was measured, from the encoder towards the screen.
 func (w wording) evidence() []string {
@@ -162,7 +174,8 @@ func (w wording) measurements(s *evidence.Series) []string {
 	add(found.Lossy(), "%.0f %% of the packets %s were lost", 100*found.Loss(), direction)
 	add(found.Queueing(), "the round trip rose from %d to %d ms", found.MinRTTMs, found.RTTMs)
 	add(found.WaitedMs > 0, "the connection %s held data up for %s", direction, duration(found.WaitedMs))
-	add(found.DroppedGroups > 0, "%s dropped %d groups of frames that were too late", name, found.DroppedGroups)
+	add(found.DroppedGroups == 1, "%s dropped a group of frames that was too late", name)
+	add(found.DroppedGroups > 1, "%s dropped %d groups of frames that were too late", name, found.DroppedGroups)
 	add(found.Switch != "", "%s", switchText(s, found.Switch, name))
 	add(found.PausedMs > 0, "%s did not get to run for %s", name, duration(found.PausedMs))
 	add(found.OutOfCPU() && w.q.Operator, "%s used %.0f %% of its CPU", name, 100*found.Busy)
@@ -177,6 +190,8 @@ func switchText(s *evidence.Series, why, name string) string {
 		return fmt.Sprintf("%s left its route (%s)", name, why)
 	case why == evidence.Closed:
 		return "the encoder closed its connection"
+	case why == evidence.Stopped:
+		return name + " disconnected the encoder when it shut down"
 	}
 	return "the encoder's connection timed out"
 }

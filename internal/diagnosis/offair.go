@@ -1,0 +1,96 @@
+package diagnosis
+
+import (
+	"cmp"
+	"maps"
+	"slices"
+
+	"github.com/moqmesh/moqmesh/internal/evidence"
+)
+
+// Nothing is measured while a broadcast is off the air. How its last series ended tells an interruption from the end of a show.
+
+// maxInterruptionMs is the longest time off the air that counts against a show. What begins later is another show.
+var maxInterruptionMs = Margin.Milliseconds()
+
+// interruption is a time in which a show was off the air, although its encoder had not ended it.
+type interruption struct {
+	ingest *evidence.Series // the last one before it
+	span
+}
+
+// findInterruptions returns the times after an ingest was stopped, or an encoder closed its connection and then returned. An encoder
+// that closes its connection for good has ended its show.
+func findInterruptions(ingests []*evidence.Series) (found []interruption) {
+	note := func(last *evidence.Series, offAirMs int64) {
+		final := finalSample(last)
+		returned := offAirMs <= maxInterruptionMs
+		if last.Ended && offAirMs > 0 && (final.Switch == evidence.Stopped || final.Switch == evidence.Closed && returned) {
+			found = append(found, interruption{last, span{final.To, final.To + min(offAirMs, maxInterruptionMs)}})
+		}
+	}
+	byStart := func(a, b *evidence.Series) int { return cmp.Compare(a.Samples[0].From, b.Samples[0].From) }
+	latest := make(map[string]*evidence.Series) // by path, the series that reaches furthest
+	for _, s := range slices.SortedStableFunc(slices.Values(ingests), byStart) {
+		before := latest[s.Path]
+		if before != nil {
+			note(before, s.Samples[0].From-finalSample(before).To)
+		}
+		if before == nil || finalSample(s).To > finalSample(before).To {
+			latest[s.Path] = s
+		}
+	}
+	for _, path := range slices.Sorted(maps.Keys(latest)) {
+		note(latest[path], maxInterruptionMs+1)
+	}
+	return found
+}
+
+// samples returns what the ingest would have measured during an interruption: a stall, once the buffer has run out.
+func (i interruption) samples() (all []evidence.Sample) {
+	count := (i.length()-1)/evidence.Interval.Milliseconds() + 1
+	for n := range count {
+		sample := evidence.Sample{From: i.from + n*i.length()/count, To: i.from + (n+1)*i.length()/count, Switch: finalSample(i.ingest).Switch}
+		sample.StalledMs = spanOf(sample).overlap(span{i.from + evidence.JitterBuffer.Milliseconds(), i.to})
+		all = append(all, sample)
+	}
+	return all
+}
+
+// interruptionFaults returns the faults of the interruptions that began while the viewer watched, at times about which no player has
+// reported. A player takes a server that shuts down for the end of the show.
+func (v viewer) interruptionFaults(in span) (found []fault) {
+	for _, i := range v.path.interruptions {
+		justBefore := span{i.from - slackMs, i.from}
+		if i.overlap(in) > 0 && measured(v.witnesses(), justBefore) {
+			found = append(found, v.path.faultsAt(v.now, i.ingest, span{max(i.from, in.from), min(i.to, in.to)})...)
+		}
+	}
+	return v.unreported(found)
+}
+
+// interrupted returns the ingests whose shows were off the air in a span. Relays and HLS servers may have no series then.
+func (p *Path) interrupted(in span) (ingests []*evidence.Series) {
+	for _, i := range p.interruptions {
+		if i.overlap(in) > 0 {
+			ingests = append(ingests, i.ingest)
+		}
+	}
+	return ingests
+}
+
+// justOver reports whether a span lies shortly after the proper end of a show.
+func (p *Path) justOver(in span) bool {
+	recently := span{in.to - Margin.Milliseconds(), in.to}
+	var ended bool
+	for _, s := range p.entries(recently) {
+		if len(during(s, recently)) == 0 {
+			continue
+		}
+		if final := finalSample(s); !s.Ended || final.Switch != "" || final.To > in.from+slackMs {
+			return false
+		}
+		ended = true
+	}
+	return ended
+}
