@@ -17,8 +17,8 @@ func streamLinkMain(ctx context.Context, args []string, std cli.Streams) int {
 	c.withJSON()
 	var valid time.Duration
 	c.flags.DurationVar(&valid, "valid", 24*time.Hour, "`DURATION` for which the link works, up to 7d")
-	viewer := c.flags.String("viewer", "", "`SUBJECT` by which \"moqmesh stream why\" knows its viewer; default: random")
-	return c.one(ctx, args, std, 1, func(stream controlapi.StreamResource, _ []string) error {
+	viewer := c.flags.String("viewer", "", "`NAME` by which \"moqmesh stream why\" knows its viewer; default: random")
+	return c.oneNamed(ctx, args, std, func(_ string, stream controlapi.StreamResource) error {
 		if _, _, err := apitypes.LinkTerms(time.Now(), valid); err != nil {
 			return c.flags.UsageErrorf("--valid: %v", err)
 		}

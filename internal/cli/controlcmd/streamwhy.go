@@ -3,8 +3,10 @@ package controlcmd
 import (
 	"cmp"
 	"context"
+	"errors"
 	"fmt"
 	"io"
+	"net/http"
 	"strings"
 	"text/tabwriter"
 	"time"
@@ -15,6 +17,36 @@ import (
 	"github.com/moqmesh/moqmesh/internal/text"
 )
 
+// maxSince is how long the control API keeps measurements.
+const maxSince = 7 * 24 * time.Hour
+
+// oneNamed is like [streamCommand.one] for a command without further arguments. If the stream does not exist, its error names it.
+func (c *streamCommand) oneNamed(ctx context.Context, args []string, std cli.Streams, do func(id string, stream controlapi.StreamResource) error) int {
+	return c.run(args, std, 1, func(api *controlapi.Client, rest []string) error {
+		id, err := c.idOf(ctx, api, rest[0])
+		if err != nil {
+			return err
+		}
+		err = do(id, api.Stream(id))
+		if !isNotFound(err) {
+			return err
+		}
+		if _, _, again := api.Stream(id).Get(ctx); isNotFound(again) {
+			return notFoundf("no stream has the id %q", id)
+		}
+		return err
+	})
+}
+
+func isNotFound(err error) bool {
+	var p controlapi.Problem
+	return errors.As(err, &p) && p.Status == http.StatusNotFound
+}
+
+func notFoundf(format string, args ...any) error {
+	return controlapi.Problem{Status: http.StatusNotFound, Detail: fmt.Sprintf(format, args...)}
+}
+
 // addSince adds the flag --since, and returns a function for the start of its period; zero = it was not given.
 func (c *streamCommand) addSince(usage string) func() (time.Time, error) {
 	var since time.Duration
@@ -23,8 +55,8 @@ func (c *streamCommand) addSince(usage string) func() (time.Time, error) {
 		switch {
 		case !c.flags.Given("since"):
 			return time.Time{}, nil
-		case since <= 0:
-			return time.Time{}, c.flags.UsageErrorf("--since: want a duration such as 24h")
+		case since <= 0 || since > maxSince:
+			return time.Time{}, c.flags.UsageErrorf("--since: want a duration such as 24h, up to 7d; measurements are kept no longer")
 		}
 		return time.Now().Add(-since), nil
 	}
@@ -33,15 +65,21 @@ func (c *streamCommand) addSince(usage string) func() (time.Time, error) {
 func streamWhyMain(ctx context.Context, args []string, std cli.Streams) int {
 	c := newStreamCall("why", "STREAM", "Says whether a stream, or the playback of one viewer, was good. If not, it says where\nthe fault was, what shows that, and what to do.\n")
 	c.withJSON()
-	viewer := c.flags.String("viewer", "", "ask about the viewer with this `SUBJECT`; \"moqmesh stream viewers\" lists them")
+	viewer := c.flags.String("viewer", "", "ask about the viewer with this `NAME`, the subject of its token; \"moqmesh stream viewers\" lists them")
 	start := c.addSince("ask about the last `DURATION`, up to 7d; default: 1m for a stream, 7d for a viewer")
-	return c.one(ctx, args, std, 1, func(stream controlapi.StreamResource, _ []string) error {
+	return c.oneNamed(ctx, args, std, func(id string, stream controlapi.StreamResource) error {
 		from, err := start()
 		if err != nil {
 			return err
 		}
-		if *viewer != "" {
+		if c.flags.Given("viewer") {
+			if *viewer == "" {
+				return c.flags.UsageErrorf("--viewer: want the name of a viewer")
+			}
 			v, doc, err := stream.ViewerDiagnosis(ctx, *viewer, from)
+			if err == nil && v.Verdict == apitypes.VerdictNoData {
+				return notFoundf("the stream has had no viewer named %q in this period; \"moqmesh stream viewers %s\" lists its viewers", *viewer, id)
+			}
 			if err != nil || c.json {
 				return c.dump(std.Out, doc, err)
 			}
@@ -62,8 +100,8 @@ func streamViewersMain(ctx context.Context, args []string, std cli.Streams) int 
 	c.withJSON()
 	faulty := c.flags.Bool("faulty", false, "only those who had a fault")
 	limit := c.flags.Int("limit", 100, "list at most this `NUMBER`")
-	start := c.addSince("only those of the last `DURATION`; default: 7d")
-	return c.one(ctx, args, std, 1, func(stream controlapi.StreamResource, _ []string) error {
+	start := c.addSince("only those of the last `DURATION`, up to 7d; default: 7d")
+	return c.oneNamed(ctx, args, std, func(_ string, stream controlapi.StreamResource) error {
 		from, err := start()
 		if err != nil {
 			return err
@@ -85,7 +123,7 @@ func streamViewersMain(ctx context.Context, args []string, std cli.Streams) int 
 
 func printViewers(out io.Writer, all []apitypes.Viewer) error {
 	var table strings.Builder
-	table.WriteString("SUBJECT\tLAST SEEN\tWATCHED\tTRANSPORT\tREGION\tLOSS\tSTALLED\tVERDICT\n")
+	table.WriteString("NAME\tLAST SEEN\tWATCHED\tTRANSPORT\tREGION\tLOSS\tSTALLED\tVERDICT\n")
 	for _, v := range all {
 		stalled := "-"
 		if v.Reports {

@@ -53,9 +53,16 @@ func TestWhyViewersAndLink(t *testing.T) {
 		{"why|cam|--since|1h", cli.ExitOK, `viewers  2; with a fault: 1 viewer_connection`},
 		{"why|cam|--viewer|anna", cli.ExitOK, `(?s)^verdict  fault \(viewer_connection\)\n.*advice .*relay    east-edge1\nregion   east\n.*\n  - `},
 		{"why|cam|--viewer|anna|--json", cli.ExitOK, `"place":"viewer_connection"`},
-		{"why|cam|--viewer|nobody", cli.ExitOK, `^verdict  no_data`},
+		{"why|cam|--viewer|nobody", cli.ExitNotFound, `no viewer named "nobody" in this period; "moqmesh stream viewers ` + id + `" lists`},
+		{"why|cam|--viewer|nobody|--json", cli.ExitNotFound, `^moqmesh stream why: .*no viewer named`},
+		{"why|cam|--viewer||--json", cli.ExitUsage, `--viewer: want`},
+		{"why|cam|--since|7d", cli.ExitOK, `viewers  2`},
+		{"why|cam|--since|8d", cli.ExitUsage, `--since: want .* up to 7d`},
+		{"viewers|cam|--since|8d", cli.ExitUsage, `--since: want .* up to 7d`},
 		{"why|cam|--since|0s", cli.ExitUsage, `--since: want`},
-		{"why|st_none", cli.ExitNotFound, `no such`},
+		{"why|st_none", cli.ExitNotFound, `no stream has the id "st_none"`},
+		{"viewers|st_none", cli.ExitNotFound, `no stream has the id "st_none"`},
+		{"link|st_none", cli.ExitNotFound, `no stream has the id "st_none"`},
 		{"viewers|cam", cli.ExitOK, `"bob\\x1b\[2J" .* good\n`},
 		{"viewers|cam|--faulty", cli.ExitOK, `VERDICT\nanna .* 50.0% .* fault \(viewer_connection\)\n$`},
 		{"viewers|cam|--limit|1", cli.ExitOK, `raise --limit`},
@@ -107,9 +114,21 @@ viewers  9; with a fault: 7 uplink, 1 encoder
   The encoder paused.
   advice: Lower its preset.
 
-2 shorter faults are not shown.
+Not shown: 2 shorter faults.
 `, "\n")
 	if got != want {
 		t.Errorf("got:\n%s\nwant:\n%s", got, want)
+	}
+}
+
+func TestOneOfEachIsSingular(t *testing.T) {
+	got := viewerAnswerText(apitypes.ViewerDiagnosis{
+		Answer: apitypes.Answer{Verdict: apitypes.VerdictFault, More: 1},
+		Viewer: apitypes.Viewer{Reports: true, RTTMs: 20, Stalls: 1, DroppedFrames: 1, DroppedGroups: 1},
+	})
+	for _, want := range []string{"1 stall,", "1 frame dropped", "1 group dropped", "Not shown: 1 shorter fault."} {
+		if !strings.Contains(got, want) {
+			t.Errorf("want %q in:\n%s", want, got)
+		}
 	}
 }

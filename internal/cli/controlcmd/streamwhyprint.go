@@ -70,7 +70,7 @@ func (l *labelled) findings(a apitypes.Answer) {
 		}
 	}
 	if a.More > 0 {
-		fmt.Fprintf(l, "\n%d shorter faults are not shown.\n", a.More)
+		fmt.Fprintf(l, "\nNot shown: %s.\n", text.Counted(int64(a.More), "shorter fault"))
 	}
 }
 
@@ -116,12 +116,12 @@ func (l *labelled) viewer(v apitypes.Viewer) {
 	l.line("region", v.Region)
 	network := v.Transport
 	if v.RTTMs > 0 {
-		network += fmt.Sprintf(", %.1f%% loss, round trip up to %d ms, %d groups dropped", 100*v.Loss, v.RTTMs, v.DroppedGroups)
+		network += fmt.Sprintf(", %.1f%% loss, round trip up to %d ms, %s dropped", 100*v.Loss, v.RTTMs, text.Counted(v.DroppedGroups, "group"))
 	}
 	l.line("network", network)
 	player := "sent no reports"
 	if v.Reports {
-		player = fmt.Sprintf("%d stalls, stalled for %s, %d frames dropped", v.Stalls, lengthText(v.StalledS), v.DroppedFrames)
+		player = fmt.Sprintf("%s, stalled for %s, %s dropped", text.Counted(v.Stalls, "stall"), lengthText(v.StalledS), text.Counted(v.DroppedFrames, "frame"))
 	}
 	if v.StartupMs > 0 {
 		player += fmt.Sprintf(", started in %d ms", v.StartupMs)
