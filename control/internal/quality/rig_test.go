@@ -68,6 +68,7 @@ var suite = map[string]func(*rig){
 	"crowd":           testCrowd,
 	"late evidence":   testLateEvidence,
 	"health":          testHealth,
+	"search":          testSearch,
 	"failing store":   testFailingStore,
 	"stale judgement": testStaleJudgement,
 }

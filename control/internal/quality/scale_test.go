@@ -106,6 +106,10 @@ func TestAWeekOfSessions(t *testing.T) {
 		r.quickly("stream, "+period, func() error { _, err := r.reader.Stream(t.Context(), id, q); return err })
 		r.quickly("viewer, "+period, func() error { _, err := r.reader.Viewer(t.Context(), id, subject, q); return err })
 		r.quickly("page of viewers, "+period, func() error { _, _, err := r.reader.Viewers(t.Context(), id, q, Filter{}); return err })
+		r.quickly("search without a match, "+period, func() error {
+			_, _, err := r.reader.Viewers(t.Context(), id, q, Filter{Prefix: "VW_PUBLIC_X"})
+			return err
+		})
 		r.quickly("page of faulty viewers, "+period, func() error {
 			_, _, err := r.reader.Viewers(t.Context(), id, q, Filter{Faulty: true})
 			return err

@@ -25,6 +25,7 @@ const (
 // Filter selects a page of viewers.
 type Filter struct {
 	Subject string // "" = all
+	Prefix  string // without a Subject: only those whose subject begins with this, in any case of ASCII letters
 	Faulty  bool   // only those with a fault
 	After   string // next of the previous page
 	Limit   int    // 0 = as many as a page can have
@@ -113,7 +114,7 @@ func (r *Reader) selected(ctx context.Context, id string, q diagnosis.Question, 
 func (r *Reader) Viewers(ctx context.Context, id string, q diagnosis.Question, f Filter) (page []apitypes.Viewer, next string, err error) {
 	q = r.completed(q)
 	f.Limit = params.Paging{Limit: f.Limit}.Size()
-	query := store.ViewerQuery{Stream: id, Period: periodOf(q)}
+	query := store.ViewerQuery{Stream: id, Period: periodOf(q), Prefix: f.Prefix}
 	query.After, err = parsePosition(f.After)
 	if err != nil {
 		return nil, "", err

@@ -5,6 +5,7 @@ import (
 	"database/sql"
 	"fmt"
 	"math"
+	"strings"
 	"time"
 )
 
@@ -149,10 +150,14 @@ type ViewerQuery struct {
 	Stream string
 	Period
 	Kind     ViewerKind
-	Suspects bool // only those who may have had a fault in the period
+	Prefix   string // only those whose subject begins with this, in any case of ASCII letters
+	Suspects bool   // only those who may have had a fault in the period
 	After    ViewerPosition
 	Limit    int
 }
+
+// likeEscapes makes a text stand for itself in a pattern of LIKE with ESCAPE '!'.
+var likeEscapes = strings.NewReplacer("!", "!!", "%", "!%", "_", "!_")
 
 // Viewers returns rows of viewers, the last seen first.
 func (e Evidence) Viewers(ctx context.Context, q ViewerQuery) (rows []ViewerRow, err error) {
@@ -163,10 +168,17 @@ func (e Evidence) Viewers(ctx context.Context, q ViewerQuery) (rows []ViewerRow,
 	if q.Suspects { // the first condition is that of the index
 		index, suspects = "evidence_viewers_faulty", ` AND (place <> '' OR suspect = 1) AND (suspect = 1 OR fault_to_ms > $2 AND fault_from_ms < $3)`
 	}
+	args, named := []any{q.Stream, q.FromMs, q.ToMs, q.After.LastMs, q.After.Subject, q.Limit}, ""
+	if q.Prefix != "" { // both indexes have the subject, so only rows that match are read
+		args, named = append(args, likeEscapes.Replace(q.Prefix)+"%"), ` AND subject LIKE $7 ESCAPE '!'`
+		if e.db.postgres {
+			named = ` AND subject COLLATE "C" ILIKE $7 ESCAPE '!'`
+		}
+	}
 	err = e.report(ctx, "list viewers", func() error {
 		rows, err = list(ctx, e.db.read, scanViewer, `SELECT `+viewerColumns+` FROM evidence_viewers`+e.using(index)+`
-			WHERE stream = $1 AND last_ms > $2 AND first_ms < $3 AND (last_ms, subject) < ($4, $5)`+suspects+q.Kind.condition()+`
-			ORDER BY last_ms DESC, subject DESC LIMIT $6`, q.Stream, q.FromMs, q.ToMs, q.After.LastMs, q.After.Subject, q.Limit)
+			WHERE stream = $1 AND last_ms > $2 AND first_ms < $3 AND (last_ms, subject) < ($4, $5)`+suspects+named+q.Kind.condition()+`
+			ORDER BY last_ms DESC, subject DESC LIMIT $6`, args...)
 		return err
 	})
 	return rows, err
