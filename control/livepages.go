@@ -143,7 +143,8 @@ func (d *livePages) readActivity(ctx context.Context, at time.Time) (*accountuse
 	all := make([]accountuse.Listed, len(statuses))
 	for i, s := range statuses {
 		answer := health[s.Stream]
-		all[i] = accountuse.Listed{Status: s, Recording: recorded[s.Stream], Copies: copiesOf(copies.Streams, s.Stream).Copies, Verdict: answer.Verdict, Place: answer.Place}
+		all[i] = accountuse.Listed{Status: s, Recording: recorded[s.Stream], Copies: copiesOf(copies.Streams, s.Stream).Copies}
+		all[i].Verdict, all[i].Place, all[i].Warnings = answer.Verdict, answer.Place, answer.Warnings
 	}
 	active := accountuse.NewActivity(at, all)
 	active.Copies, active.Fewest = copies.Copies, copies.Fewest
@@ -235,13 +236,27 @@ func (d *livePages) Viewers(ctx context.Context, id string, s accountuse.ViewerS
 		return accountuse.Viewers{}, nil
 	}
 	return caches.viewers.get(ctx, fmt.Sprintf("%s %#v", id, s), func(ctx context.Context, at time.Time) (v accountuse.Viewers, err error) {
-		filter := quality.Filter{Subject: s.Subject, Faulty: s.Faulty, After: s.After, Limit: s.Limit}
-		v.Rows, v.Next, err = d.answers.Viewers(ctx, id, d.question(ctx, at, quality.Keep), filter)
+		v, err = d.findViewers(ctx, id, d.question(ctx, at, quality.Keep), s)
 		if errors.Is(err, quality.ErrAfter) { // no viewer follows that
 			return accountuse.Viewers{}, nil
 		}
 		return v, err
 	})
+}
+
+// findViewers puts the viewer whose whole name was given at the top of the first page, however many names begin like it.
+func (d *livePages) findViewers(ctx context.Context, id string, q diagnosis.Question, s accountuse.ViewerSearch) (v accountuse.Viewers, err error) {
+	v.Rows, v.Next, err = d.answers.Viewers(ctx, id, q, quality.Filter{Prefix: s.Subject, Faulty: s.Faulty, After: s.After, Limit: s.Limit})
+	if err != nil || s.Subject == "" {
+		return v, err
+	}
+	v.Rows = slices.DeleteFunc(v.Rows, func(row apitypes.Viewer) bool { return row.Subject == s.Subject })
+	if s.After != "" {
+		return v, nil
+	}
+	exact, _, err := d.answers.Viewers(ctx, id, q, quality.Filter{Subject: s.Subject, Faulty: s.Faulty})
+	v.Rows = append(exact, v.Rows...)
+	return v, err
 }
 
 // ViewerDiagnosis returns the answer for a viewer; nil = nothing was measured. If last is 0, its period is that of all visits.

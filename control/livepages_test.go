@@ -120,7 +120,7 @@ func TestLinkFromThePage(t *testing.T) {
 		i.reportService("hls", hlsServer)
 		private, other := i.stream(key, `{"namespace":"<board>"}`), i.stream(key, `{"namespace":"other"}`)
 		limited := i.stream(key, `{"namespace":"limited","public":true,"seats":0,"hls_access":"always"}`)
-		for _, id := range []string{private, limited} {
+		for _, id := range []string{private, limited, i.stream(key, `{"namespace":"open","public":true}`)} {
 			i.open(testOperator, "/streams?id="+id).lacks(apitypes.TokenPlaceholder).reads("Create a link")
 		}
 		create := func(form string) answer { return i.submit(testOperator, "same-origin", "link", form) }

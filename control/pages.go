@@ -30,7 +30,7 @@ func (s *Server) pages(mux *http.ServeMux) {
 		w.WriteHeader(http.StatusFound)
 	})
 	live := &livePages{store: s.store, docs: s.docs, addresses: s.streams.addresses, copies: s.relays.copies, answers: s.answers}
-	pages := web.Operator(s.cfg.StatusName, &streamDesk{desk: s.desk, livePages: live, gate: g, viewers: s.viewers, recordings: s.recordings})
+	pages := web.Operator(s.cfg.StatusName, &streamDesk{desk: s.desk, livePages: live, gate: g, viewers: s.viewers, recordings: s.recordings, started: now()})
 	mux.Handle("GET /watch/{id}", pages)
 	mux.Handle("GET /watch/{id}/title", g.limited(pages))
 	mux.Handle("GET /play/bundle/{file}", pages)

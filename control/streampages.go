@@ -4,6 +4,8 @@ import (
 	"cmp"
 	"context"
 	"encoding/json"
+	"errors"
+	"fmt"
 	"net/http"
 	"reflect"
 	"strings"
@@ -14,6 +16,7 @@ import (
 
 	"github.com/moqmesh/moqmesh/control/internal/access"
 	"github.com/moqmesh/moqmesh/control/internal/accountuse"
+	"github.com/moqmesh/moqmesh/control/internal/store"
 	"github.com/moqmesh/moqmesh/internal/controlapi/apitypes"
 )
 
@@ -33,6 +36,16 @@ type streamDesk struct {
 	viewers    viewerAPI
 	recordings recordingAPI
 	setups     pageCache[*accountuse.Setup]
+	started    time.Time // when this instance of the API started
+}
+
+// Playback returns what players report. An instance has no reports from before its start.
+func (d *streamDesk) Playback() (apitypes.Playback, bool) {
+	v, ok := d.desk.Playback()
+	if v.From.Before(d.started) {
+		v.From = d.started
+	}
+	return v, ok
 }
 
 // OriginRegions returns the regions to choose from for a new stream; none unless the choice has an effect.
@@ -75,6 +88,9 @@ func (d *streamDesk) AddStream(ctx context.Context, v accountuse.NewStream) (mad
 		in.Body.Namespace, in.Body.Public, in.Body.Record, in.Body.Rewind, in.Body.WithKey = v.Namespace, v.Public, v.Record, v.Rewind, true
 		in.Body.Transcode, in.Body.Region, in.Body.HLSAccess = v.Transcode, v.Region, apitypes.HLSUnlessLimited
 		out, err := d.streams.addStream(ctx, in)
+		if errors.Is(err, store.ErrExists) {
+			return problem(http.StatusConflict, fmt.Sprintf("this account already has a stream named %q", v.Namespace)).as(codeExists)
+		}
 		if err == nil {
 			made = out.Body
 		}

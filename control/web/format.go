@@ -18,6 +18,7 @@ var functions = template.FuncMap{
 	"span": span, "clock": clock, "stamp": stamp, "busy": busy, "ago": ago,
 	"state": state, "condition": condition, "briefNotices": briefNotices, "fullNotices": fullNotices, "happened": happened, "report": report, "host": host, "action": action, "sentence": sentence,
 	"name": words.Printable, "number": number, "count": func(n int) string { return number(int64(n)) }, "size": size, "bitrate": bitrate, "hours": hours, "gauges": gauges,
+	"counted": counted, "int64": func(n int) int64 { return int64(n) },
 	"seconds": seconds, "share": share, "placeName": placeName, "transport": transportName, "health": healthOf, "trackFormat": trackFormat, "upper": strings.ToUpper,
 }
 
@@ -74,6 +75,9 @@ func number(n int64) string {
 	}
 	return fmt.Sprintf("%s,%03d", number(n/1000), n%1000)
 }
+
+// counted formats a count with a noun whose plural ends in s.
+func counted(n int64, noun string) string { return number(n) + " " + words.Plural(n, noun) }
 
 // size formats bytes in powers of 1000, as prices and limits count them.
 func size(bytes int64) string {

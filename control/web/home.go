@@ -63,6 +63,10 @@ func (o *operator) addFleet(r *http.Request, v *homeView) {
 // Cards returns the streams to show.
 func (v homeView) Cards() []accountuse.Listed { return slices.Concat(v.List.Rows, v.Idle) }
 
+// FleetTroubled and StreamsTroubled report whether these need attention.
+func (v homeView) FleetTroubled() bool   { return v.Fleet != nil && v.Fleet.NeedsAttention() }
+func (v homeView) StreamsTroubled() bool { return v.List != nil && len(v.List.Troubled) > 0 }
+
 // RelayNotices returns the notices about the relays of all regions.
 func (v operatorView) RelayNotices() []notice {
 	var all []fleet.NodeFull

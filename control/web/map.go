@@ -269,7 +269,7 @@ func (b branch) Figures() string {
 	if b.LastSeen == nil || b.NodeBrief.Lost() {
 		return ""
 	}
-	return fmt.Sprintf("%s, %s, CPU %s", counted(b.Sessions, "session"), rate(b.SendMbps), percent(b.CPU))
+	return fmt.Sprintf("%s, %s, CPU %s", counted(int64(b.Sessions), "session"), rate(b.SendMbps), percent(b.CPU))
 }
 
 // pageOf returns the address of a relay's own page of links and routes. It explains the broadcast that is shown, if there
@@ -283,14 +283,6 @@ func pageOf(n fleet.NodeFull, shown *Stream) template.URL {
 		separator = "&"
 	}
 	return template.URL(n.Routes + separator + url.Values{"why": {shown.Scope + "/" + shown.Namespace}}.Encode())
-}
-
-// counted is a number of things that take an s.
-func counted(n int, thing string) string {
-	if n != 1 {
-		thing += "s"
-	}
-	return strconv.Itoa(n) + " " + thing
 }
 
 // accounts are the names of accounts by scope. Those without a name are missing.

@@ -141,3 +141,25 @@ func TestConnectedTokensComeFirst(t *testing.T) {
 		t.Error("an unused token comes before a connected one")
 	}
 }
+
+// sevenTokensDesk has more tokens than the page shows at once.
+type sevenTokensDesk struct{ *fakeDesk }
+
+func (sevenTokensDesk) Tokens(context.Context, Search) ([]Token, bool, error) {
+	return make([]Token, 7), false, nil
+}
+
+func TestFurtherTokensAreFolded(t *testing.T) {
+	for query, want := range map[string][2]int{"": {5, 2}, "?of=tn_x": {7, 0}} {
+		page := get(t, Operator("mesh", sevenTokensDesk{&fakeDesk{}}), request("GET", "/operator/relays"+query, "")).Body.String()
+		shown, folded, _ := strings.Cut(page, `<details id="more-tokens"><summary>2 more<`)
+		if got := [2]int{strings.Count(shown, `id="kick-`), strings.Count(folded, `id="kick-`)}; got != want {
+			t.Errorf("%q shows and folds %v tokens, want %v", query, got, want)
+		}
+	}
+}
+
+func TestNameOfAServiceIsNotRepeated(t *testing.T) {
+	v := fleet.Overview{Services: []fleet.Service{{ID: "hls", Kind: "hls"}, {ID: "hls2", Kind: "hls"}}}
+	holds(t, get(t, Operator("mesh", fixedDesk{&fakeDesk{}, v}), request("GET", "/operator", "")), `>hls</th>`, `>hls2 <span class="dim">hls</span>`)
+}

@@ -76,24 +76,41 @@ func newAxis(end time.Time, length, bar time.Duration) axis {
 // tick is a label of an axis.
 type tick struct {
 	At           time.Time
-	Format, Text string // Format is for live.js, and Text is in UTC
+	Format, Text string  // Format is for live.js, and Text is in UTC
+	Share        float64 // of the axis that lies before At
 }
 
-// Ticks returns labels at equal distances, from the start to the end.
+// Left is where the box of the label begins, which is half as wide as the axis.
+func (t tick) Left() string { return strconv.FormatFloat(100*t.Share-25, 'f', 2, 64) + "%" }
+
+const day = 24 * time.Hour
+
+// tickSteps are the round distances between labels.
+var tickSteps = []time.Duration{
+	5 * time.Second, 15 * time.Second, 30 * time.Second, time.Minute, 2 * time.Minute, 5 * time.Minute, 10 * time.Minute, 15 * time.Minute,
+	30 * time.Minute, time.Hour, 2 * time.Hour, 3 * time.Hour, 6 * time.Hour, 12 * time.Hour, day, 2 * day, week,
+}
+
+// maxTickGaps is how many steps fit on an axis.
+const maxTickGaps = 7
+
+// Ticks returns labels at round times.
 func (a axis) Ticks() (all []tick) {
-	length := time.Duration(a.Bars) * a.bar
-	gaps, format, layout := 4, "minute", "15:04"
-	switch {
-	case length >= 4*24*time.Hour:
-		gaps, format, layout = 7, "day", "2 Jan"
-	case length < 15*time.Minute:
-		format, layout = "second", time.TimeOnly
-	case length == 15*time.Minute:
-		gaps = 5
+	length, step := time.Duration(a.Bars)*a.bar, week
+	if i := slices.IndexFunc(tickSteps, func(s time.Duration) bool { return length <= maxTickGaps*s }); i >= 0 {
+		step = tickSteps[i]
 	}
-	for i := range gaps + 1 {
-		at := a.from.Add(length * time.Duration(i) / time.Duration(gaps))
-		all = append(all, tick{at, format, at.UTC().Format(layout)})
+	format, layout, margin := "minute", "15:04", 0.02 // a label at the very end would be cut off
+	switch {
+	case step >= day:
+		format, layout = "day", "2 Jan"
+	case step < time.Minute:
+		format, layout, margin = "second", time.TimeOnly, 0.05
+	}
+	for at := a.from.Truncate(step); at.Sub(a.from) <= length; at = at.Add(step) {
+		if share := float64(at.Sub(a.from)) / float64(length); share >= margin && share <= 1-margin {
+			all = append(all, tick{at, format, at.UTC().Format(layout), share})
+		}
 	}
 	return all
 }

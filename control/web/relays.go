@@ -38,6 +38,17 @@ func (v operatorView) Sent() []sentAlert                 { return newSentAlerts(
 func (v operatorView) Bill() *linkBill                   { return newLinkBill(v.Overview) }
 func (v operatorView) Recovered(a fleet.Alert) string    { return recovered(v.Overview, a) }
 
+// shownTokens is how many tokens the page lists before it folds the rest away.
+const shownTokens = 5
+
+// TokenTables returns the tokens to show, and then any to fold away. None of those that were searched for are folded.
+func (v operatorView) TokenTables() [][]Token {
+	if len(v.Viewers) <= shownTokens || v.Search != (Search{}) {
+		return [][]Token{v.Viewers}
+	}
+	return [][]Token{v.Viewers[:shownTokens], v.Viewers[shownTokens:]}
+}
+
 // fleetView returns the state of the fleet; false = there is no fleet file.
 func (o *operator) fleetView(r *http.Request, f frame) (v operatorView, ok bool) {
 	v = operatorView{frame: f, Name: o.name, accounts: o.accountNames(r), Mapped: o.maps != nil, Detailed: o.usage != nil, Acts: o.acts(r)}

@@ -13,6 +13,7 @@ import (
 
 // These pages answer a form, so they do not update themselves.
 var (
+	createPage    = newPageWith("create", "", "", "usage.css", "setup.css", "dashboard.css")
 	keyPage       = newPageWith("key", text("copy.js"), "frame-src 'self'", "usage.css", "setup.css", "dashboard.css")
 	recordingPage = newPageWith("recording", "", "media-src https: http:", "usage.css", "setup.css", "dashboard.css")
 )
@@ -50,14 +51,24 @@ func (o *operator) handleSetup(mux *http.ServeMux) {
 
 func (o *operator) addStream(w http.ResponseWriter, r *http.Request) error {
 	f := r.PostForm
-	made, err := o.setup.AddStream(r.Context(), accountuse.NewStream{
+	entered := accountuse.NewStream{
 		Scope: strings.TrimSpace(f.Get("scope")), Namespace: strings.TrimSpace(f.Get("namespace")),
 		Public: f.Has("public"), Record: f.Has("record"), Rewind: f.Has("rewind"), Transcode: f.Has("transcode"), Region: f.Get("region"),
-	})
+	}
+	made, err := o.setup.AddStream(r.Context(), entered)
 	if err == nil {
 		o.showKey(w, r, made)
+		return nil
 	}
-	return err
+	v := streamsView{dashboard: o.dashboard(r, createPage, "streams"), Entered: entered, Refusal: err.Error()}
+	if v.Acts {
+		o.addCreation(r, &v)
+	}
+	if v.Owners == nil { // there is no form to show again
+		return err
+	}
+	createPage.serveWithStatus(w, http.StatusConflict, v)
+	return nil
 }
 
 func (o *operator) addKey(w http.ResponseWriter, r *http.Request) error {

@@ -40,6 +40,11 @@ var periods = []period{
 
 const tabs, usualPeriod = 4, 1
 
+// closeUps replace the charts of the usual period if they can show all that it has, the shortest first.
+var closeUps = []period{
+	{length: 5 * time.Minute, bar: 5 * time.Second}, {length: 15 * time.Minute, bar: 5 * time.Second}, {length: 30 * time.Minute, bar: 15 * time.Second},
+}
+
 // periodOf returns the period that a request asks for, or the one at the index usual.
 func periodOf(r *http.Request, all []period, usual int) period {
 	if i := slices.IndexFunc(all, func(p period) bool { return p.Key == r.FormValue("last") }); i >= 0 {
@@ -62,7 +67,8 @@ type streamView struct {
 	Period    period
 	Tabs      []tab                     // nil = the answers could not be read
 	Diagnosis *apitypes.StreamDiagnosis // for Period
-	measured  *apitypes.StreamDiagnosis // for the charts
+	charted   period                    // Period, or one of closeUps
+	measured  *apitypes.StreamDiagnosis // for charted
 	Search    accountuse.ViewerSearch
 	Viewers   accountuse.Viewers
 	Mapped    bool
@@ -75,6 +81,7 @@ func (o *operator) showStream(w http.ResponseWriter, r *http.Request, id string)
 		return false
 	}
 	v := streamView{dashboard: o.dashboard(r, streamPage, "streams"), Period: periodOf(r, periods, usualPeriod), Mapped: o.maps != nil}
+	v.charted = v.Period
 	if err == nil {
 		v.At, v.Stream = s.At, s
 		err = errors.Join(o.addAnswers(r, &v), o.addViewers(r, &v), o.addSetup(r, &v))
@@ -101,7 +108,34 @@ func (o *operator) addAnswers(r *http.Request, v *streamView) error {
 	for _, p := range periods[:tabs] {
 		v.Tabs = append(v.Tabs, tab{p, answers[p.answered]})
 	}
-	return nil
+	closer, ok := v.closeUp()
+	if !ok {
+		return nil
+	}
+	measured, err := o.live.Diagnosis(r.Context(), v.Stream.Stream, closer.length)
+	if measured != nil {
+		v.charted, v.measured = closer, measured
+	}
+	return err
+}
+
+// closeUp returns shorter charts for a stream that began late in the usual period; false = there are none.
+func (v streamView) closeUp() (period, bool) {
+	if v.Period != periods[usualPeriod] || len(v.measured.Points) == 0 {
+		return period{}, false
+	}
+	age := v.At.Sub(v.measured.Points[0].Start)
+	for _, p := range v.Stream.Minutes {
+		if ago := v.At.Sub(p.Start); ago < v.Period.length {
+			age = max(age, ago)
+		}
+	}
+	for _, p := range closeUps {
+		if age+onair.Minutes.Length <= p.length { // the chart of viewers ends with the present minute, so it begins later
+			return p, true
+		}
+	}
+	return period{}, false
 }
 
 func (o *operator) addViewers(r *http.Request, v *streamView) (err error) {
@@ -132,6 +166,30 @@ func (v streamView) ViewersFrom(after string) string {
 	return "streams?" + query.Encode() + "#viewers"
 }
 
+// startingFor is how long the status of a stream may lag behind its measurements.
+const startingFor = 20 * time.Second
+
+// Starting reports whether media arrives although the stream's status, which waits for a relay's heartbeat, is not live yet.
+func (v streamView) Starting() bool {
+	s := v.Stream
+	if s.Live || v.Tabs == nil {
+		return false
+	}
+	now := v.Tabs[0]
+	arrives := func(p apitypes.QualityPoint) bool {
+		return p.Bitrate > 0 && p.Start.After(s.Since) && now.To.Sub(p.Start) < startingFor
+	}
+	return s.Recording && s.Since.IsZero() || slices.ContainsFunc(now.Points, arrives)
+}
+
+// Now returns the answer about the last minute; nil = the stream is idle, or nothing was measured.
+func (v streamView) Now() *apitypes.StreamDiagnosis {
+	if v.Tabs == nil || v.Tabs[0].Verdict == apitypes.VerdictNoData || !v.Stream.Live && !v.Starting() {
+		return nil
+	}
+	return v.Tabs[0].StreamDiagnosis
+}
+
 // Encoder returns the last encoder of the stream; nil = none has come through an ingest.
 func (v streamView) Encoder() *evidence.Encoder {
 	for _, t := range v.Tabs {
@@ -149,10 +207,10 @@ func (v streamView) Answer() answerView {
 // Plots returns the charts. The bitrate of a stream without measurements is that in its audience's history.
 func (v streamView) Plots() []plot {
 	history, step := v.Stream.Minutes, onair.Minutes.Length
-	if v.Period.length > onair.Minutes.Keep {
+	if v.charted.length > onair.Minutes.Keep {
 		history, step = v.Stream.Hours, onair.Hours.Length
 	}
-	axis := newAxis(v.At, v.Period.length, max(v.Period.bar, step))
+	axis := newAxis(v.At, v.charted.length, max(v.charted.bar, step))
 	viewers, rates := axis.newPlot(viewersMeasure), axis.newPlot(bitrateMeasure)
 	for _, p := range history {
 		viewers.add(p.Start, float64(p.Viewers))
@@ -160,10 +218,10 @@ func (v streamView) Plots() []plot {
 			rates.add(p.Start, float64(p.Bitrate))
 		}
 	}
-	if v.measured == nil || v.Period.length > week {
+	if v.measured == nil || v.charted.length > week {
 		return []plot{viewers, rates}
 	}
-	axis = newAxis(v.At, v.Period.length, max(v.Period.bar, time.Duration(v.measured.StepS)*time.Second))
+	axis = newAxis(v.At, v.charted.length, max(v.charted.bar, time.Duration(v.measured.StepS)*time.Second))
 	if measured := axis.plotOf(bitrateMeasure, v.measured.Points); !measured.Empty() {
 		rates = measured
 	}

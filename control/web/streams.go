@@ -92,6 +92,9 @@ type streamsView struct {
 	Missing string   // the id that was asked for, if there is no such stream
 	Owners  *owners  // nil = the reader cannot create streams
 	Regions []string // to choose from for a new stream
+	// Entered is what the form had when it was refused, and Refusal says why.
+	Entered accountuse.NewStream
+	Refusal string
 }
 
 // owners are the accounts to choose from for a new stream.

@@ -2,6 +2,7 @@ package web
 
 import (
 	"net/http"
+	"strings"
 	"time"
 
 	"github.com/moqmesh/moqmesh/control/internal/accountuse"
@@ -37,6 +38,14 @@ func (o *operator) showViewer(w http.ResponseWriter, r *http.Request) {
 	}
 	v.Failed = err != nil
 	viewerPage.serve(w, v)
+}
+
+// Within names the period in a sentence.
+func (v viewerView) Within() string {
+	if v.Period.answered == 0 {
+		return "last 7 days"
+	}
+	return strings.ToLower(v.Period.Title)
 }
 
 func (viewerView) Periods() []period { return viewerPeriods }

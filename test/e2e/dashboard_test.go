@@ -217,6 +217,12 @@ func TestDashboard(t *testing.T) {
 	p.Click(t, "#new")
 	p.Become(t, complete+`document.querySelectorAll("#rows tbody tr").length === 50`)
 	inspect(t, p, "streams")
+	p.Evaluate(t, `document.getElementById("namespace").value = "`+longName+`"`, nil)
+	p.Click(t, "#create")
+	p.Become(t, complete+`document.getElementById("refusal")?.innerText.includes("already has a stream named") === true`)
+	p.Emulate(t, "light", 360)
+	fits(t, p, "taken", 360)
+	p.Screenshot(t, "taken")
 
 	p = open(pagesKey, "/operator/streams?id="+f.streams[0].id)
 	p.Become(t, `document.querySelector("#last-now").innerText.includes("Fault: encoder") && document.querySelector("#last-7d").innerText.includes("Fault")`)
@@ -243,6 +249,7 @@ func TestDashboard(t *testing.T) {
 
 	for name, path := range map[string]string{
 		"hostile": "/operator/streams?id=" + f.streams[1].id, "long": "/operator/streams?id=" + f.streams[2].id,
+		"relays": "/operator/relays", "no-viewer": "/operator/viewer?id=" + f.streams[0].id + "&subject=x" + longName,
 		"long-viewer": "/operator/viewer?id=" + f.streams[0].id + "&subject=" + longName,
 	} {
 		inspect(t, open(pagesKey, path), name)

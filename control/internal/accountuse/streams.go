@@ -9,6 +9,7 @@ import (
 
 	"github.com/moqmesh/moqmesh/control/internal/onair"
 	"github.com/moqmesh/moqmesh/internal/controlapi/apitypes"
+	"github.com/moqmesh/moqmesh/internal/evidence"
 )
 
 // Listed is a stream in a list.
@@ -20,10 +21,14 @@ type Listed struct {
 	Copies    int  // relays with viewers
 	Verdict   apitypes.Verdict
 	Place     apitypes.Place
+	Warnings  []evidence.EncoderWarning
 }
 
 // Faulty reports whether the stream is live and has a fault now.
 func (s Listed) Faulty() bool { return s.Live && s.Verdict == apitypes.VerdictFault }
+
+// Warned reports whether the stream is live and there is a warning about its encoder.
+func (s Listed) Warned() bool { return s.Live && len(s.Warnings) > 0 }
 
 // urgency is 0 for the streams that operators should see first.
 func (s Listed) urgency() int {
@@ -69,6 +74,9 @@ type StreamSearch struct {
 	Skip, Limit int
 }
 
+// maxTroubled is how many streams [Streams.Troubled] has at most.
+const maxTroubled = 5
+
 // Streams is a page of streams. Its counts, except Found, are of all that the reader may see.
 type Streams struct {
 	At             time.Time
@@ -78,6 +86,18 @@ type Streams struct {
 	Live, Faulty   int
 	Viewers        int64
 	Copies, Fewest int // of the whole fleet; 0 for an account
+	// Troubled has the first live streams with a fault or a warning, and MoreTroubled counts the others.
+	Troubled     []Listed
+	MoreTroubled int64
+}
+
+// addTroubled lists or counts a stream.
+func (p *Streams) addTroubled(s Listed) {
+	if len(p.Troubled) < maxTroubled {
+		p.Troubled = append(p.Troubled, s)
+	} else {
+		p.MoreTroubled++
+	}
 }
 
 // FindStreams returns a page of the streams that match. names are those of accounts, by scope.
@@ -92,6 +112,9 @@ func FindStreams(all iter.Seq[Listed], names map[string]string, search StreamSea
 		}
 		if s.Faulty() {
 			page.Faulty++
+		}
+		if s.Faulty() || s.Warned() {
+			page.addTroubled(s)
 		}
 		if !s.Live && !search.Idle {
 			continue
@@ -117,7 +140,7 @@ type Audience struct {
 
 // ViewerSearch selects the viewers of a stream.
 type ViewerSearch struct {
-	Subject string
+	Subject string // the beginning of a name, in any case of ASCII letters
 	Faulty  bool   // only those who had a fault
 	After   string // [Viewers.Next] of the page before
 	Limit   int

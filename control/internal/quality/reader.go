@@ -28,7 +28,7 @@ type Reader struct {
 	store store.Evidence
 
 	mu       sync.Mutex // guards the last result of Health, and is held while that is made
-	health   map[string]apitypes.Answer
+	health   map[string]Health
 	healthAt time.Time
 }
 
@@ -92,9 +92,15 @@ func (r *Reader) Status(ctx context.Context, id string, now time.Time) (apitypes
 	return apitypes.StreamHealth{Verdict: answer.Verdict, Place: answer.Place}, path.Encoder(q), nil
 }
 
+// Health is the answer about the last minute of a stream.
+type Health struct {
+	apitypes.Answer
+	Warnings []evidence.EncoderWarning // about its last encoder
+}
+
 // Health returns the operator's answers about the last minute, by stream, for all streams that were measured in it. They can be
 // a few seconds old. The map must not be changed.
-func (r *Reader) Health(ctx context.Context, now time.Time) (map[string]apitypes.Answer, error) {
+func (r *Reader) Health(ctx context.Context, now time.Time) (map[string]Health, error) {
 	r.mu.Lock()
 	defer r.mu.Unlock()
 	if now.Sub(r.healthAt).Abs() < healthKeep {
@@ -110,10 +116,15 @@ func (r *Reader) Health(ctx context.Context, now time.Time) (map[string]apitypes
 	for _, row := range rows {
 		byStream[row.Stream] = append(byStream[row.Stream], row)
 	}
-	health := make(map[string]apitypes.Answer, len(byStream))
+	health := make(map[string]Health, len(byStream))
 	for id, rows := range byStream {
-		if answer := pathOf(rows).Stream(q); answer.Verdict != apitypes.VerdictNoData {
-			health[id] = answer
+		path := pathOf(rows)
+		h := Health{Answer: path.Stream(q)}
+		if encoder := path.Encoder(q); encoder != nil {
+			h.Warnings = encoder.Warnings
+		}
+		if h.Verdict != apitypes.VerdictNoData {
+			health[id] = h
 		}
 	}
 	r.health, r.healthAt = health, now
