@@ -300,3 +300,25 @@ func TestPlayersReportMore(t *testing.T) {
 		s.expectFault(t, began, apitypes.PlaceEncoder, all...)
 	})
 }
+
+// TestPlayersOffTheAir: the end of a show is no fault, although hls.js stalls then, but an ingest that cuts the show short is.
+func TestPlayersOffTheAir(t *testing.T) {
+	testtool.LongOnly(t)
+	t.Run("the encoder ends the show", func(t *testing.T) {
+		s := startShow(t)
+		w, began := s.inHLSJS(t, "hal"), time.Now()
+		s.encoder.Process.Stop(syscall.SIGINT, testproc.Timeout)
+		w.Wait(t, `document.querySelector("video").ended`, nil)
+		s.await(t, w, func() time.Time { return began }, func(d apitypes.ViewerDiagnosis) bool {
+			return d.Verdict == apitypes.VerdictGood && d.Viewer.StalledS >= 2
+		})
+	})
+	t.Run("the ingest is stopped", func(t *testing.T) {
+		s := startShow(t)
+		all, began := []*watcher{s.inPlayer(t, "cleo", "codecs"), s.inHLSJS(t, "hal")}, time.Now()
+		s.Ingest.Stop()
+		s.awaitAll(t, all, func() time.Time { return began }, func(d apitypes.ViewerDiagnosis) bool {
+			return d.Place == apitypes.PlaceRelay && strings.Contains(d.Summary, "shut down")
+		})
+	})
+}
