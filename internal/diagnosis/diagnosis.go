@@ -21,6 +21,8 @@ const (
 	Margin = time.Minute
 	// Settle is how long all evidence about a moment takes to arrive, while the API can be reached.
 	Settle = evidence.ViewerDelay + uploadTime
+	// streamSettle is the same for the evidence about a stream alone.
+	streamSettle = evidence.StreamDelay + uploadTime
 	// uploadTime is the most that a sample takes to be completed, uploaded and stored, besides its wait in the outbox.
 	uploadTime = 3 * evidence.Interval
 )
@@ -46,11 +48,13 @@ func (q Question) region(node string) string {
 }
 
 // Stream judges a stream by the series of the fleet.
-func Stream(q Question, stream []evidence.Series) apitypes.Answer { return NewPath(stream).Stream(q) }
+func Stream(q Question, stream []evidence.Series) apitypes.Answer {
+	return NewPath(q.Now, stream).Stream(q)
+}
 
 // Viewer judges one viewer by the series of its sessions and players, and those of the stream.
 func Viewer(q Question, stream, viewer []evidence.Series) apitypes.Answer {
-	return NewPath(stream).Viewer(q, viewer)
+	return NewPath(q.Now, stream).Viewer(q, viewer)
 }
 
 // Path is the evidence of a stream's way through the fleet, indexed for any number of questions. It is safe for concurrent use.
@@ -63,7 +67,7 @@ type Path struct {
 }
 
 // NewPath indexes the series of a stream, which must not change afterwards. It ignores those of viewers.
-func NewPath(stream []evidence.Series) *Path {
+func NewPath(now time.Time, stream []evidence.Series) *Path {
 	p := &Path{byObserver: make(map[evidence.Observer][]*evidence.Series), byHop: make(map[string][]*evidence.Series)}
 	stream = slices.Clone(stream) // interruptions are added to the copy
 	for i := range stream {
@@ -77,7 +81,7 @@ func NewPath(stream []evidence.Series) *Path {
 			p.byHop[s.Hop] = append(p.byHop[s.Hop], s)
 		}
 	}
-	p.interruptions = findInterruptions(p.byObserver[evidence.Ingest])
+	p.interruptions = findInterruptions(now, p.byObserver[evidence.Ingest])
 	for _, i := range p.interruptions {
 		i.ingest.Samples = slices.Concat(i.ingest.Samples, i.samples())
 	}

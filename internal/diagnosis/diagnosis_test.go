@@ -336,7 +336,7 @@ func TestFigures(t *testing.T) {
 	freeze(s.edge, s.player)
 	stream, viewer := s.split()
 	want := apitypes.QualityPoint{Start: start, StalledS: 3, Bitrate: 1_000_000, FrameRate: 30, Loss: 0.004, RTTMs: 40}
-	for _, points := range [][]apitypes.QualityPoint{NewPath(stream).Points(later(), time.Minute), ViewerPoints(later(), viewer, time.Minute)} {
+	for _, points := range [][]apitypes.QualityPoint{NewPath(later().Now, stream).Points(later(), time.Minute), ViewerPoints(later(), viewer, time.Minute)} {
 		if len(points) != 2 || points[0] != want || points[1].StalledS != 0 {
 			t.Errorf("got %+v, want two, and first %+v", points, want)
 		}
@@ -357,6 +357,20 @@ func TestLengthOfAnInterruption(t *testing.T) {
 		}
 		if len(stream[0].Samples) != faulty || s.ingest.Samples[:faulty+1][faulty].StalledMs > 0 {
 			t.Error("the evidence was changed")
+		}
+	}
+}
+
+// The evidence that a show has resumed takes a while to arrive, so the most recent time off the air does not count yet.
+func TestInterruptionThatMayBeOver(t *testing.T) {
+	s := newScene()
+	s.interrupt(evidence.Stopped, intervals-faulty)
+	stream, _ := s.split()
+	q := later()
+	for since, want := range map[time.Duration]float64{time.Second: 0, streamSettle + 10*time.Second: 9.5} {
+		q.Now = start.Add(faulty*evidence.Interval + since)
+		if a := Stream(q, stream); a.ImpairedS != want {
+			t.Errorf("after %v: got %+v, want %v s", since, a, want)
 		}
 	}
 }

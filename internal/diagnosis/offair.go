@@ -4,6 +4,7 @@ import (
 	"cmp"
 	"maps"
 	"slices"
+	"time"
 
 	"github.com/moqmesh/moqmesh/internal/evidence"
 )
@@ -21,10 +22,11 @@ type interruption struct {
 
 // findInterruptions returns the times after an ingest was stopped, or an encoder closed its connection and then returned. An encoder
 // that closes its connection for good has ended its show.
-func findInterruptions(ingests []*evidence.Series) (found []interruption) {
-	note := func(last *evidence.Series, offAirMs int64) {
+func findInterruptions(now time.Time, ingests []*evidence.Series) (found []interruption) {
+	note := func(last *evidence.Series, untilMs int64, resumed bool) {
 		final := finalSample(last)
-		returned := offAirMs <= maxInterruptionMs
+		offAirMs := untilMs - final.To
+		returned := resumed && offAirMs <= maxInterruptionMs
 		if last.Ended && offAirMs > 0 && (final.Switch == evidence.Stopped || final.Switch == evidence.Closed && returned) {
 			found = append(found, interruption{last, span{final.To, final.To + min(offAirMs, maxInterruptionMs)}})
 		}
@@ -34,14 +36,14 @@ func findInterruptions(ingests []*evidence.Series) (found []interruption) {
 	for _, s := range slices.SortedStableFunc(slices.Values(ingests), byStart) {
 		before := latest[s.Path]
 		if before != nil {
-			note(before, s.Samples[0].From-finalSample(before).To)
+			note(before, s.Samples[0].From, true)
 		}
 		if before == nil || finalSample(s).To > finalSample(before).To {
 			latest[s.Path] = s
 		}
 	}
 	for _, path := range slices.Sorted(maps.Keys(latest)) {
-		note(latest[path], maxInterruptionMs+1)
+		note(latest[path], now.Add(-streamSettle).UnixMilli(), false) // the next series may be on its way
 	}
 	return found
 }

@@ -123,7 +123,7 @@ func severity(s evidence.Sample) int64 {
 
 // noteSilence checks whether an open series ends before a span does. A process that dies loses what waited in its outbox.
 func (v *view) noteSilence(now time.Time, s *evidence.Series, in span) {
-	delay := evidence.StreamDelay + uploadTime
+	delay := streamSettle
 	if s.Observer.OfViewer() {
 		delay = Settle
 	}

@@ -3,6 +3,7 @@ package quality
 import (
 	"context"
 	"slices"
+	"time"
 
 	"github.com/moqmesh/moqmesh/control/internal/store"
 	"github.com/moqmesh/moqmesh/internal/diagnosis"
@@ -22,17 +23,17 @@ func periodOf(q diagnosis.Question) store.Period {
 }
 
 // loadPath reads all evidence of a stream that can matter to a period.
-func loadPath(ctx context.Context, from store.Evidence, stream string, in store.Period) (*diagnosis.Path, error) {
+func loadPath(ctx context.Context, now time.Time, from store.Evidence, stream string, in store.Period) (*diagnosis.Path, error) {
 	margin := diagnosis.Margin.Milliseconds()
 	rows, err := from.Hours(ctx, stream, store.Period{FromMs: in.FromMs - margin, ToMs: in.ToMs + margin})
 	if err != nil {
 		return nil, err
 	}
-	return pathOf(rows), nil
+	return pathOf(now, rows), nil
 }
 
 // pathOf joins the rows of a stream, which come oldest first, to whole series.
-func pathOf(rows []store.HourRow) *diagnosis.Path {
+func pathOf(now time.Time, rows []store.HourRow) *diagnosis.Path {
 	bytes := 0
 	for _, row := range rows {
 		bytes += len(row.Series)
@@ -52,7 +53,7 @@ func pathOf(rows []store.HourRow) *diagnosis.Path {
 			}
 		}
 	}
-	return diagnosis.NewPath(whole)
+	return diagnosis.NewPath(now, whole)
 }
 
 // thin merges the samples of a row until it has at most limit. Unlike [compact], it takes time in proportion to their number.

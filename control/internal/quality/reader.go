@@ -65,7 +65,7 @@ func stepFor(length time.Duration) time.Duration {
 // Stream returns the answer for a stream.
 func (r *Reader) Stream(ctx context.Context, id string, q diagnosis.Question) (apitypes.StreamDiagnosis, error) {
 	q = r.completed(q)
-	path, err := loadPath(ctx, r.store, id, periodOf(q))
+	path, err := loadPath(ctx, q.Now, r.store, id, periodOf(q))
 	if err != nil {
 		return apitypes.StreamDiagnosis{}, err
 	}
@@ -84,7 +84,7 @@ func (r *Reader) present(now time.Time) diagnosis.Question {
 // Status returns what the status of a stream says about now: its health, and the format of its encoder, which can be nil.
 func (r *Reader) Status(ctx context.Context, id string, now time.Time) (apitypes.StreamHealth, *evidence.Encoder, error) {
 	q := r.present(now)
-	path, err := loadPath(ctx, r.store, id, periodOf(q))
+	path, err := loadPath(ctx, q.Now, r.store, id, periodOf(q))
 	if err != nil {
 		return apitypes.StreamHealth{}, nil, err
 	}
@@ -118,7 +118,7 @@ func (r *Reader) Health(ctx context.Context, now time.Time) (map[string]Health, 
 	}
 	health := make(map[string]Health, len(byStream))
 	for id, rows := range byStream {
-		path := pathOf(rows)
+		path := pathOf(q.Now, rows)
 		h := Health{Answer: path.Stream(q)}
 		if encoder := path.Encoder(q); encoder != nil {
 			h.Warnings = encoder.Warnings

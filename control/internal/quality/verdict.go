@@ -131,7 +131,7 @@ func (r *Recorder) judge(ctx context.Context, now time.Time) (more bool, err err
 			own := periodOf(unjudged(now, row))
 			period = store.Period{FromMs: min(period.FromMs, own.FromMs), ToMs: max(period.ToMs, own.ToMs)}
 		}
-		path, err := loadPath(ctx, r.cfg.Store, rows[0].Stream, period)
+		path, err := loadPath(ctx, now, r.cfg.Store, rows[0].Stream, period)
 		if err != nil {
 			return false, err
 		}

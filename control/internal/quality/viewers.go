@@ -75,9 +75,9 @@ func (r *Reader) pathOfViewers(ctx context.Context, id string, q diagnosis.Quest
 		watched.ToMs = max(watched.ToMs, min(row.LastMs+diagnosis.Settle.Milliseconds(), asked.ToMs))
 	}
 	if watched.FromMs >= watched.ToMs {
-		return diagnosis.NewPath(nil), nil
+		return diagnosis.NewPath(q.Now, nil), nil
 	}
-	return loadPath(ctx, r.store, id, watched)
+	return loadPath(ctx, q.Now, r.store, id, watched)
 }
 
 func describe(q diagnosis.Question, path *diagnosis.Path, subject string, series []evidence.Series) (apitypes.Viewer, apitypes.Answer) {
