@@ -81,7 +81,7 @@ func NewPath(now time.Time, stream []evidence.Series) *Path {
 			p.byHop[s.Hop] = append(p.byHop[s.Hop], s)
 		}
 	}
-	p.interruptions = findInterruptions(now, p.byObserver[evidence.Ingest])
+	p.interruptions = findInterruptions(now, p.byObserver[evidence.Ingest], p.byObserver[evidence.Relay])
 	for _, i := range p.interruptions {
 		i.ingest.Samples = slices.Concat(i.ingest.Samples, i.samples())
 	}

@@ -214,6 +214,11 @@ var cases = []struct {
 		s.interrupt(evidence.Stopped, intervals-faulty)
 		s.session.Samples, s.player.Samples = s.session.Samples[:faulty-2], s.player.Samples[:faulty-2]
 	}, "relay ingest-7", "good"},
+	{"an ingest that is stopped while a publisher without one stands by", func(s *scene) {
+		end(s.ingest)
+		s.ingest.Samples[faulty-1].Switch = evidence.Stopped
+		s.origin.Samples = []evidence.Sample{s.origin.Total()} // as it is stored
+	}, "good", "good"},
 	{"a standby's ingest that is stopped", func(s *scene) {
 		spare := s.add(newSeries(evidence.Ingest, "spare-7", "", ""))
 		end(spare)

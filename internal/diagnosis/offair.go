@@ -22,13 +22,16 @@ type interruption struct {
 
 // findInterruptions returns the times after an ingest was stopped, or an encoder closed its connection and then returned. An encoder
 // that closes its connection for good has ended its show.
-func findInterruptions(now time.Time, ingests []*evidence.Series) (found []interruption) {
+func findInterruptions(now time.Time, ingests, relays []*evidence.Series) (found []interruption) {
 	note := func(last *evidence.Series, untilMs int64, resumed bool) {
 		final := finalSample(last)
-		offAirMs := untilMs - final.To
-		returned := resumed && offAirMs <= maxInterruptionMs
-		if last.Ended && offAirMs > 0 && (final.Switch == evidence.Stopped || final.Switch == evidence.Closed && returned) {
-			found = append(found, interruption{last, span{final.To, final.To + min(offAirMs, maxInterruptionMs)}})
+		returned := resumed && untilMs-final.To <= maxInterruptionMs
+		if !last.Ended || final.Switch != evidence.Stopped && (final.Switch != evidence.Closed || !returned) {
+			return
+		}
+		offAir := span{final.To, min(untilMs, final.To+maxInterruptionMs)}
+		if offAir = untilRelayed(offAir, matching(relays, last.Path, false)); offAir.length() > 0 {
+			found = append(found, interruption{last, offAir})
 		}
 	}
 	byStart := func(a, b *evidence.Series) int { return cmp.Compare(a.Samples[0].From, b.Samples[0].From) }
@@ -46,6 +49,20 @@ func findInterruptions(now time.Time, ingests []*evidence.Series) (found []inter
 		note(latest[path], now.Add(-streamSettle).UnixMilli(), false) // the next series may be on its way
 	}
 	return found
+}
+
+// untilRelayed ends a time off the air when a relay has the broadcast again, as from a standby that needs no ingest.
+func untilRelayed(offAir span, relays []*evidence.Series) span {
+	// A relay's last samples of the ingest's media can reach into that time.
+	afterwards := span{offAir.from + 2*evidence.Interval.Milliseconds(), offAir.to}
+	for _, s := range relays {
+		for _, sample := range during(s, afterwards) {
+			if sample.Frames > 0 && sample.StalledMs == 0 {
+				offAir.to = min(offAir.to, sample.From)
+			}
+		}
+	}
+	return offAir
 }
 
 // samples returns what the ingest would have measured during an interruption: a stall, once the buffer has run out.
