@@ -41,7 +41,7 @@ bin/release-%:
 
 LINT := $(CURDIR)/bin/tools/golangci-lint run --allow-parallel-runners
 linter:
-	@GOWORK=off GOBIN=$(CURDIR)/bin/tools $(GO) install -ldflags '-s -w' github.com/golangci/golangci-lint/v2/cmd/golangci-lint@v2.15.0
+	@GOWORK=off GOBIN=$(CURDIR)/bin/tools $(GO) install -ldflags '-s -w' github.com/golangci/golangci-lint/v2/cmd/golangci-lint@v2.16.0
 
 # No result comes from Go's cache, and vetting is left to "make lint".
 TEST   = $(GO) test -json -count=1 -vet=off $(if $(RUN),-run '$(value RUN)')

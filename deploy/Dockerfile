@@ -1,7 +1,7 @@
 # All programs in one image, nothing else:
 #
 #   docker build -f deploy/Dockerfile -t moqmesh --build-arg VERSION=$(git describe --tags --always) .
-FROM golang:1.26 AS build
+FROM golang:1.27 AS build
 WORKDIR /src
 COPY go.mod go.sum ./
 RUN go mod download

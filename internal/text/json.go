@@ -3,8 +3,11 @@ package text
 import (
 	"bytes"
 	"encoding/json"
+	"encoding/json/jsontext"
+	jsonv2 "encoding/json/v2"
 	"errors"
 	"fmt"
+	"io"
 	"strings"
 	"unicode/utf8"
 )
@@ -15,14 +18,20 @@ func JSON(doc []byte, into any) error {
 	doc = bytes.TrimRight(Decode(doc), " \t\r\n")
 	err := json.Unmarshal(doc, into)
 	if syntax, ok := errors.AsType[*json.SyntaxError](err); ok {
-		at := int(syntax.Offset) - 1
-		if strings.HasPrefix(syntax.Error(), "unexpected end") {
-			at = len(doc)
-		}
+		at := mistakeOffset(doc)
 		line, column := Place(doc, at)
 		return &Error{line, column, explainSyntax(doc, at, syntax)}
 	}
 	return err
+}
+
+// mistakeOffset returns where a document stops being JSON. [json.SyntaxError] only has the end of the offending text.
+func mistakeOffset(doc []byte) int {
+	err := jsonv2.Unmarshal(doc, new(jsontext.Value), jsontext.AllowDuplicateNames(true), jsontext.AllowInvalidUTF8(true))
+	if syntax, ok := errors.AsType[*jsontext.SyntacticError](err); ok && !errors.Is(err, io.ErrUnexpectedEOF) {
+		return int(syntax.ByteOffset)
+	}
+	return len(doc)
 }
 
 // explainSyntax explains a syntax error.

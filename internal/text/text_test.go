@@ -66,7 +66,8 @@ func TestJSONSaysWhere(t *testing.T) {
 		"\ufeff[\n1 2]":    "line 2, column 3: invalid character '2' after array element",
 		"# Peers\n[\"a\"]": "line 1, column 1: JSON has no comments",
 		"[\"a\"] [\"b\"]":  "line 1, column 7: invalid character '[' after top-level value",
-		"[\"a\nb\"]":       "line 1, column 4: invalid character '\\n' in string literal",
+		"[\"a\nb\"]":       "line 1, column 4: invalid character '\\n' in string",
+		`["C:\peers"]`:     "line 1, column 5: invalid escape sequence `\\p` in string",
 	} {
 		var into any
 		if err := JSON([]byte(doc), &into); err == nil || err.Error() != want {

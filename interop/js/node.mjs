@@ -2,7 +2,6 @@
 // VERSION is the sub-protocol that the library pins, or "bare" to agree on one in SETUP.
 // STEPS are the optional steps, separated by commas. stdout ends with the result as JSON.
 
-import "./node20.mjs";
 import { dialWebSocket } from "./dial.mjs";
 import { transfer } from "./transfer.mjs";
 

@@ -27,7 +27,7 @@ func TestMain(m *testing.M) { testproc.Main(m) }
 
 // TestGoClient uses openapi-generator with its default options.
 func TestGoClient(t *testing.T) {
-	java := testtool.Find(t, "java", "apt-get install default-jre-headless")
+	java := testtool.Find(t, "java", "install Java 25")
 	jar := installed(t, ".generator/openapi-generator-cli.jar")
 	api, dir := startAPI(t)
 	run(t, dir, java, "-XX:TieredStopAtLevel=1", "-XX:+UseSerialGC", "-jar", jar,

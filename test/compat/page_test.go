@@ -39,7 +39,7 @@ func TestPromisedPage(t *testing.T) {
 	for name, value := range fleetOfOne(t) {
 		t.Setenv(name, value)
 	}
-	printsAsThen(t, testtool.Root("testdata/compat/page/output.txt"), execute(t, dir, node, "--no-warnings", "--experimental-websocket", "main.mjs"))
+	printsAsThen(t, testtool.Root("testdata/compat/page/output.txt"), execute(t, dir, node, "--no-warnings", "main.mjs"))
 }
 
 // fleetOfOne runs an API and a relay that takes its tokens, and returns what a page is told of them.

@@ -43,7 +43,7 @@ func TestRandomMessages(t *testing.T) {
 	for seed := range testtool.Rounds(1, 2, 40) {
 		t.Run(strconv.Itoa(seed), func(t *testing.T) {
 			mesh := testrelay.StartMesh(t, map[string]testrelay.Plan{"a": {}, "b": {Dials: []string{"a"}}})
-			cmd := exec.CommandContext(t.Context(), node, "--experimental-websocket", testtool.Root("test/js/messages.mjs"),
+			cmd := exec.CommandContext(t.Context(), node, testtool.Root("test/js/messages.mjs"),
 				strconv.Itoa(seed), "ws://"+mesh["a"].Addr+"/", "ws://"+mesh["b"].Addr+"/")
 			obey(t, cmd, mesh)
 		})

@@ -1,6 +1,6 @@
 // Runs a random schedule of messages through the library and two linked relays, and judges what arrives:
 //
-//   node --experimental-websocket messages.mjs SEED URL_A URL_B
+//   node messages.mjs SEED URL_A URL_B
 //
 // It prints "kill a" or "start a" for what it wants done to a relay, and reads a line when that has happened.
 
