@@ -130,9 +130,7 @@ func judgeSeeds(t *testing.T, generate func(seed uint64) simscript.Script, seeds
 	})
 	for _, seed := range seeds {
 		t.Run(fmt.Sprint(seed), func(t *testing.T) {
-			if !testtool.Race { // see simlink.OneCPU
-				t.Parallel()
-			}
+			t.Parallel()
 			v := judge(t, generate(seed).String())
 			t.Logf("\n%v", v.Failures)
 			mu.Lock()

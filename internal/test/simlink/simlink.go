@@ -50,7 +50,6 @@ type Network struct {
 // New returns an empty network for a test in a bubble. seed determines which packets are lost.
 func New(t testing.TB, seed uint64) *Network {
 	t.Helper()
-	OneCPU(t)
 	return &Network{t: t, hosts: make(map[netip.AddrPort]*Host), rand: rand.New(rand.NewPCG(seed, 0))}
 }
 
@@ -218,9 +217,7 @@ func (d *direction) run(next func(simnet.Packet)) {
 	}
 }
 
-// await waits until a time, and returns false if the network has ended. It uses no timer if the
-// time has come: in Go 1.26 the race detector crashes if several goroutines of a bubble find theirs
-// due at once.
+// await waits until a time, and returns false if the network has ended.
 func (d *direction) await(timer *time.Timer, at time.Time) bool {
 	wait := time.Until(at)
 	if wait <= 0 {

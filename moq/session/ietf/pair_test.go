@@ -7,7 +7,6 @@ import (
 	"testing/synctest"
 	"time"
 
-	"github.com/moqmesh/moqmesh/internal/test/simlink"
 	"github.com/moqmesh/moqmesh/moq"
 	"github.com/moqmesh/moqmesh/moq/session"
 	"github.com/moqmesh/moqmesh/moq/session/core"
@@ -44,7 +43,6 @@ func pipe(t *testing.T) (client, server *qmux.Conn) {
 
 // cuttable returns one that can break without notice.
 func cuttable(t *testing.T) (client, server *qmux.Conn, cut func() error) {
-	simlink.OneCPU(t)
 	a, b := net.Pipe()
 	client, server = socket.New(a, qmux.Config{Client: true}), socket.New(b, qmux.Config{})
 	for _, c := range []*qmux.Conn{client, server} {

@@ -7,7 +7,6 @@ import (
 	"testing/synctest"
 	"time"
 
-	"github.com/moqmesh/moqmesh/internal/test/simlink"
 	"github.com/moqmesh/moqmesh/moq"
 	"github.com/moqmesh/moqmesh/moq/session"
 	"github.com/moqmesh/moqmesh/moq/session/core"
@@ -71,7 +70,6 @@ func (s *side) keep(t *testing.T) {
 // join connects two sides.
 func join(t *testing.T, v lite.Version, client, server *side) (c, s *running) {
 	t.Helper()
-	simlink.OneCPU(t)
 	cc, sc := newFakeConns()
 	s = server.run(t, sc, v, true)
 	c = client.run(t, cc, v, false)
