@@ -131,7 +131,10 @@ func TestApplyRefusals(t *testing.T) {
 		{"a.toml", "[[accounts]]\nname = \"A\"\n[[accounts.streams]]\nnamespace = \"x\"\nseats = 2000000000", "seats is not 0 to"},
 		{"a.toml", "", "no accounts"},
 		{"a.json", "{\"accounts\":[{\"name\":\"A\",\n\"seats\":1}]}", `a.json:2:1: "seats" does not belong here`},
-		{"a.json", "{\"accounts\":[{\"name\":1}]}", "want text in quotes"},
+		{"a.json", "{\"accounts\":[{\"name\":1}]}", "a.json:1:22: accounts.0.name: found 1, want text in quotes"},
+		{"a.json", "{\"accounts\":[{\"name\":\"many\"},\n{\"max_streams\":\"many\"}]}", `a.json:2:16: accounts.1.max_streams: found "many", want a whole number`},
+		{"a.json", `{"accounts": {"name": "A"}}`, "a.json:1:14: accounts: found an object, want a list"},
+		{"a.json", `[]`, "a.json:1:1: the file: found a list, want an object"},
 		{"a.json", "{\"accounts\":[],}", "nothing follows the comma"},
 	} {
 		at := filepath.Join(t.TempDir(), tc.name)

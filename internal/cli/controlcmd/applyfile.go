@@ -4,6 +4,8 @@ import (
 	"bytes"
 	"cmp"
 	"encoding/json"
+	"encoding/json/jsontext"
+	jsonv2 "encoding/json/v2"
 	"errors"
 	"fmt"
 	"io"
@@ -103,10 +105,7 @@ func (v *countValue) UnmarshalText(written []byte) error {
 }
 
 func (v *countValue) UnmarshalJSON(doc []byte) error {
-	if v.UnmarshalText(bytes.Trim(doc, `"`)) != nil { // the decoder adds the field to this kind of error
-		return &json.UnmarshalTypeError{Value: fmt.Sprintf("value %.32s", text.Printable(string(doc))), Type: reflect.TypeFor[int64]()}
-	}
-	return nil
+	return v.UnmarshalText(bytes.Trim(doc, `"`))
 }
 
 // readWanted reads a file: JSON if its content begins like that, else TOML.
@@ -174,44 +173,43 @@ func withoutGoTypes(complaint string) string {
 	return fmt.Sprintf("found a TOML %s, want %s", m[1], want)
 }
 
-var unknownJSON = regexp.MustCompile(`unknown field ("(?:[^"\\]|\\.)*")`)
-
 func parseJSON(doc []byte, v *wanted) error {
-	var any any
-	err := text.JSON(doc, &any)
-	if wrong, ok := errors.AsType[*text.Error](err); ok {
+	if wrong, ok := errors.AsType[*text.Error](text.JSON(doc, new(any))); ok {
 		return at(wrong.Line, wrong.Column, wrong.Text)
 	}
-	d := json.NewDecoder(bytes.NewReader(doc))
-	d.DisallowUnknownFields()
-	err = d.Decode(v)
-	if wrong, ok := errors.AsType[*json.UnmarshalTypeError](err); ok {
-		if wrong.Offset == 0 { // from countValue, which does not know its place
-			key := wrong.Field[strings.LastIndex(wrong.Field, ".")+1:]
-			value := strings.TrimPrefix(wrong.Value, "value ")
-			if found := regexp.MustCompile(regexp.QuoteMeta(key) + `"\s*:\s*` + regexp.QuoteMeta(value)).FindIndex(doc); found != nil {
-				wrong.Offset = int64(found[1])
-			}
-		}
-		line, column := text.Place(doc, max(0, int(wrong.Offset)-1))
-		return at(line, column, fmt.Sprintf("%s: found a JSON %s, want %s", wrong.Field, wrong.Value, kindOf(wrong)))
-	}
-	if m := unknownJSON.FindStringSubmatch(fmt.Sprint(err)); m != nil {
-		line, column := 1, 1
-		if key := regexp.MustCompile(regexp.QuoteMeta(m[1]) + `\s*:`).FindIndex(doc); key != nil {
-			line, column = text.Place(doc, key[0])
-		}
-		name, _ := strconv.Unquote(m[1])
-		return at(line, column, unknownField(name))
-	}
-	if err != nil {
+	// Only the errors of version 2 have a place.
+	err := jsonv2.Unmarshal(doc, v, json.DefaultOptionsV1(), json.ReportErrorsWithLegacySemantics(false), jsonv2.RejectUnknownMembers(true))
+	wrong, ok := errors.AsType[*jsonv2.SemanticError](err)
+	switch {
+	case err == nil:
+		return nil
+	case !ok:
 		return at(1, 1, err.Error())
 	}
-	return nil
+	line, column := text.Place(doc, int(wrong.ByteOffset))
+	if errors.Is(err, jsonv2.ErrUnknownName) {
+		return at(line, column, unknownField(wrong.JSONPointer.LastToken()))
+	}
+	key := cmp.Or(strings.Join(slices.Collect(wrong.JSONPointer.Tokens()), "."), "the file")
+	return at(line, column, fmt.Sprintf("%s: found %s, want %s", key, quoteValue(doc[wrong.ByteOffset:]), kindOf(wrong.GoType)))
 }
 
-func kindOf(err *json.UnmarshalTypeError) string {
-	switch err.Type.Kind().String() {
+// quoteValue returns the beginning of the first JSON value in a text.
+func quoteValue(rest []byte) string {
+	token, _ := jsontext.NewDecoder(bytes.NewReader(rest), jsontext.AllowInvalidUTF8(true)).ReadToken() // the syntax has been checked
+	switch token.Kind() {
+	case '{':
+		return "an object"
+	case '[':
+		return "a list"
+	case '"':
+		return fmt.Sprintf("%.32q", token.String())
+	}
+	return fmt.Sprintf("%.32s", token.String())
+}
+
+func kindOf(t reflect.Type) string {
+	switch t.Kind().String() {
 	case "int64":
 		return "a whole number"
 	case "bool":
