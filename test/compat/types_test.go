@@ -27,7 +27,8 @@ func TestWebTypes(t *testing.T) {
 	t.Parallel()
 	testbrowser.NeedModules(t, testbrowser.ToolsDir)
 	dir := t.TempDir()
-	args := []string{"--allowJs", "--declaration", "--emitDeclarationOnly", "--outDir", dir}
+	// Strict inference would add undefined to types that were released without it.
+	args := []string{"--allowJs", "--strict", "false", "--declaration", "--emitDeclarationOnly", "--outDir", dir}
 	for _, module := range webModules {
 		args = append(args, module+".js")
 	}

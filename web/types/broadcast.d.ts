@@ -1,16 +1,19 @@
+import { Reader } from "./bytes.js";
 /** Tells those who wait that something has changed. */
-export class Bell {
+export declare class Bell {
+    #private;
     /** Resolves at the next change. */
     next: Promise<void>;
+    constructor();
     ring(): void;
-    #private;
 }
-export class Broadcast {
-    /** @param {string} name relative to the path of the session's URL */
-    constructor(name: string);
+export declare class Broadcast {
+    #private;
+    name: string;
     /** By which relays know the publisher, whichever way it comes. */
     hop: number;
-    name: string;
+    /** @param {string} name relative to the path of the session's URL */
+    constructor(name: string);
     /** Adds a track. @param {string} name
      * @param {{ timescale?: number, priority?: number, maxAge?: number, maxBytes?: number }} [info] timescale: units of
      *   timestamps in a second; priority: 0 to 255, higher is more urgent; maxAge: for how long the page and relays keep a
@@ -32,26 +35,26 @@ export class Broadcast {
     /** For a session: answers what its relay asks. @param {number} type of the stream @param {Reader} reader
      * @param {WritableStream<Uint8Array>} writable @param {Pick<WebTransport, "createUnidirectionalStream">} transport */
     serve(type: number, reader: Reader, writable: WritableStream<Uint8Array>, transport: Pick<WebTransport, "createUnidirectionalStream">): Promise<void>;
-    #private;
 }
 /** A track that is published. Groups are written in order. */
-export class TrackWriter {
+export declare class TrackWriter {
+    #private;
+    info: {
+        timescale: number;
+        priority: number;
+        maxAge: number;
+    };
+    /** Those that relays can still ask for, the oldest first. @type {GroupWriter[]} */
+    groups: GroupWriter[];
+    over: boolean;
+    /** Rings with each group, frame and end. */
+    bell: Bell;
     /** @param {{ timescale: number, priority: number, maxAge: number }} info @param {number} [maxBytes] of the groups that it keeps */
     constructor(info: {
         timescale: number;
         priority: number;
         maxAge: number;
     }, maxBytes?: number);
-    /** Those that relays can still ask for, the oldest first. @type {GroupWriter[]} */
-    groups: GroupWriter[];
-    over: boolean;
-    /** Rings with each group, frame and end. */
-    bell: Bell;
-    info: {
-        timescale: number;
-        priority: number;
-        maxAge: number;
-    };
     /** Publishes a message, as a group of its own. It throws if the track is closed, or the message cannot be sent.
      * @param {string | ArrayBuffer | ArrayBufferView} payload up to 32 MiB that nobody changes any more; text is sent as
      *   UTF-8
@@ -63,17 +66,17 @@ export class TrackWriter {
     get next(): number;
     /** No group follows. @param {unknown} [failure] what later writes throw */
     close(failure?: unknown): void;
-    #private;
 }
 /** A run of frames. */
-export class GroupWriter {
-    /** @param {number} sequence @param {Bell} bell of its track */
-    constructor(sequence: number, bell: Bell);
+export declare class GroupWriter {
+    #private;
+    sequence: number;
     frames: import("./moq.js").Frame[];
     over: boolean;
     /** The group that came next. */
     after: GroupWriter | null;
-    sequence: number;
+    /** @param {number} sequence @param {Bell} bell of its track */
+    constructor(sequence: number, bell: Bell);
     /** @param {number} timestamp in units of the track's timescale @param {Uint8Array} payload that nobody changes any more */
     write(timestamp: number, payload: Uint8Array): void;
     /** No frame follows. */
@@ -81,6 +84,4 @@ export class GroupWriter {
     /** Writes all frames as they come. @param {WritableStreamDefaultWriter<Uint8Array>} writer
      * @param {AbortSignal} [signal] ends it early */
     copy(writer: WritableStreamDefaultWriter<Uint8Array>, signal?: AbortSignal): Promise<void>;
-    #private;
 }
-import { Reader } from "./bytes.js";

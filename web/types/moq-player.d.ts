@@ -1,29 +1,26 @@
-export class MoqPlayer extends PlayerAttributes {
+import { PlayerAttributes } from "./player/attributes.js";
+export declare class MoqPlayer extends PlayerAttributes {
+    #private;
     static observedAttributes: string[];
-    set audioTrack(name: string);
-    /** The name of the audio track that plays; "" = none. @returns {string} */
-    get audioTrack(): string;
+    constructor();
     connectedCallback(): void;
     /** Like a video element, the player plays on if it is back in a document by the end of the script that has removed it. */
     disconnectedCallback(): void;
     /** @param {string} name @param {string | null} before @param {string | null} now */
     attributeChangedCallback(name: string, before: string | null, now: string | null): void;
-    set descriptor(value: import("./player/pass.js").Descriptor);
     /** The answer of POST /v1/tokens/viewer, in place of stream and token. */
     get descriptor(): import("./player/pass.js").Descriptor;
-    set webSocket(value: (url: string) => string);
+    set descriptor(value: import("./player/pass.js").Descriptor);
     /** A relay's URL for WebSockets, for pages that know more than the attribute websocket can say. */
     get webSocket(): (url: string) => string;
-    /** @param {Partial<import("./player/words.js").Words>} value */
-    set words(value: Partial<import("./player/words.js").Words>);
+    set webSocket(value: (url: string) => string);
     /** What the player says. Set some or all, to translate them. @returns {import("./player/words.js").Words} */
     get words(): import("./player/words.js").Words;
+    /** @param {Partial<import("./player/words.js").Words>} value */
+    set words(value: Partial<import("./player/words.js").Words>);
     /** Resumes where it was paused or, without a recording, at the live edge. After the end it plays the recording from its start.
      * It does not wait for media: the event playing tells of that. */
     play(): Promise<void>;
-    set currentTime(seconds: number);
-    /** Seconds from the start of the recording. Without one it counts from when the player began, and cannot be set. */
-    get currentTime(): number;
     /** Leaves the recording, and plays the live broadcast. */
     seekToLive(): void;
     /** Stops receiving media. The player keeps its session and its seat. */
@@ -35,7 +32,7 @@ export class MoqPlayer extends PlayerAttributes {
     webkitExitFullscreen(): void;
     get webkitSupportsFullscreen(): boolean;
     get webkitDisplayingFullscreen(): boolean;
-    get webkitPresentationMode(): "inline" | "picture-in-picture" | "fullscreen";
+    get webkitPresentationMode(): "fullscreen" | "inline" | "picture-in-picture";
     /** What the player is doing, or why it does not play. */
     get state(): import("./player/state.js").State;
     /** Why it cannot play until something is changed; null = nothing is wrong. */
@@ -48,6 +45,9 @@ export class MoqPlayer extends PlayerAttributes {
     get ended(): boolean;
     /** Infinity, unless it plays a recording that has ended. */
     get duration(): number;
+    /** Seconds from the start of the recording. Without one it counts from when the player began, and cannot be set. */
+    get currentTime(): any;
+    set currentTime(seconds: any);
     /** What is recorded: one range, or none. @returns {TimeRanges} */
     get seekable(): TimeRanges;
     /** What has arrived and is still to be played: one range, or none. @returns {TimeRanges} */
@@ -62,14 +62,17 @@ export class MoqPlayer extends PlayerAttributes {
     get targetLiveWindow(): number;
     /** While it is live: the currentTime from which playback counts as live. Otherwise NaN. */
     get liveEdgeStart(): number;
-    get videoWidth(): number;
-    get videoHeight(): number;
+    get videoWidth(): any;
+    get videoHeight(): any;
     /** The renditions of the video, the best first. Set selectedIndex to choose one, or to -1 for adaptive bitrate. */
     get videoRenditions(): import("./player/tracklists.js").VideoRenditionList;
     /** The audio tracks. Set one's enabled to choose it. */
     get audioTracks(): import("./player/tracklists.js").AudioTrackList;
     /** The names of the audio tracks to choose from. @returns {string[]} */
     get audioTrackNames(): string[];
+    /** The name of the audio track that plays; "" = none. @returns {string} */
+    get audioTrack(): string;
+    set audioTrack(name: string);
     /** The captions, as a media element lists them. Set a track's mode to "showing" to switch it on. @returns {TextTrackList} */
     get textTracks(): TextTrackList;
     /** The timestamp of the frame on screen, in seconds on the publisher's clock; without video, that of the audio.
@@ -82,21 +85,19 @@ export class MoqPlayer extends PlayerAttributes {
      * @param {string} name @returns {import("./player/timed.js").TimedTrack} */
     dataTrack(name: string): import("./player/timed.js").TimedTrack;
     /** The relays to choose from, as the API lists them. */
-    get relays(): import("./chooser/relays.js").Relay[];
+    get relays(): any;
     /** What an engineer asks about: the latency (null: unknown), how far behind the newest frame it plays, frames shown, relay,
      * transport ("": none), bits a second. */
     get stats(): {
-        frames: number;
-        transport: string;
-        playing: boolean;
-        sound: boolean;
-        quality: number;
         latency: any;
-        behind: number;
-        relay: string;
-        bitrate: number;
+        behind: any;
+        frames: any;
+        relay: any;
+        transport: string;
+        bitrate: any;
+        playing: any;
+        sound: any;
+        quality: any;
         hidden: boolean;
     };
-    #private;
 }
-import { PlayerAttributes } from "./player/attributes.js";

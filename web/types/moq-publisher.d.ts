@@ -1,31 +1,34 @@
-export class MoqPublisher extends HTMLElement {
+import { BaseElement } from "./element.js";
+export declare class MoqPublisher extends BaseElement {
+    #private;
     static observedAttributes: string[];
+    constructor();
     connectedCallback(): void;
     disconnectedCallback(): void;
     /** @param {string} name @param {string | null} before @param {string | null} now */
     attributeChangedCallback(name: string, before: string | null, now: string | null): void;
-    set src(value: string);
     get src(): string;
-    set also(value: string);
+    set src(value: string);
     get also(): string;
-    set token(value: string);
+    set also(value: string);
     get token(): string;
-    set api(value: string);
+    set token(value: string);
     get api(): string;
-    set certificate(value: string);
+    set api(value: string);
     get certificate(): string;
-    set camera(value: string);
+    set certificate(value: string);
     get camera(): string;
-    set microphone(value: string);
+    set camera(value: string);
     get microphone(): string;
-    set facing(value: string);
+    set microphone(value: string);
     get facing(): string;
+    set facing(value: string);
     /** What an engineer asks about: pictures encoded and left out, the transport ("" = not connected). */
     get stats(): {
-        transport: string;
-        pictures: number;
-        dropped: number;
+        pictures: any;
+        dropped: any;
         sound: boolean;
+        transport: string;
     };
     /** The timestamp that a frame captured now gets, in seconds; null = no video is being published.
      * @returns {number | null} */
@@ -34,14 +37,13 @@ export class MoqPublisher extends HTMLElement {
     timedEvents(): import("./publish/datatracks.js").EventSender;
     /** Adds a track of messages to this broadcast and to later ones. @param {string} name */
     dataTrack(name: string): import("./publish/datatracks.js").MessageSender;
-    set muted(muted: boolean);
     /** Whether viewers hear silence. */
     get muted(): boolean;
+    set muted(muted: boolean);
     /** Shows the camera and the level of the microphone, and publishes nothing. */
     preview(): Promise<void>;
     /** Asks for the camera or the screen, and publishes it until stop. @param {"camera" | "screen"} source */
     publish(source: "camera" | "screen"): Promise<void>;
     /** Ends what is published or previewed. */
     stop(): void;
-    #private;
 }

@@ -1,5 +1,6 @@
 /** The frames of one subscription. */
-export class Arrivals {
+export declare class Arrivals {
+    #private;
     /** When the first frame began to arrive. */
     began: number;
     /** When the newest group began to arrive. The first does not count: it can be as old as a key frame interval. */
@@ -31,10 +32,10 @@ export class Arrivals {
     get progress(): number;
     /** In bit/s; 0 = not known yet. */
     get bitrate(): number;
-    #private;
 }
 /** The bytes of all subscriptions. While frames are late, their rate is the line's capacity. */
-export class Throughput {
+export declare class Throughput {
+    #private;
     /** When the last outage is over for good. A lower bitrate does not help against one. */
     recovered: number;
     /** @param {number} now @param {number} bytes since the last call */
@@ -43,5 +44,4 @@ export class Throughput {
     flowing(now: number): boolean;
     /** The mean from a time on, in bit/s. @param {number} time */
     since(time: number): number;
-    #private;
 }

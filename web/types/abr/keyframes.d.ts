@@ -1,8 +1,15 @@
+export type Arrivals = import("./arrivals.js").Arrivals;
+export type Position = {
+    time: number;
+    waits: boolean;
+    ahead: number;
+};
 /** @typedef {import("./arrivals.js").Arrivals} Arrivals */
 /** Where a recording plays. time: a timestamp; waits: the clock stands still until video has reached it; ahead: how much has
  * arrived beyond it, of all tracks that have more to bring.
  * @typedef {{ time: number, waits: boolean, ahead: number }} Position */
-export class KeyFrames {
+export declare class KeyFrames {
+    #private;
     /** The time between the last two key frames; 0 = unknown. */
     interval: number;
     /** Learns from the tracks that play. Audio tells where live is while video has not caught up.
@@ -19,15 +26,4 @@ export class KeyFrames {
     /** For how long the video freezes if a rendition begins now.
      * @param {number} now @param {number} speed how many times faster than real time the line carries it */
     freeze(now: number, speed: number): number;
-    #private;
 }
-export type Arrivals = import("./arrivals.js").Arrivals;
-/**
- * Where a recording plays. time: a timestamp; waits: the clock stands still until video has reached it; ahead: how much has
- * arrived beyond it, of all tracks that have more to bring.
- */
-export type Position = {
-    time: number;
-    waits: boolean;
-    ahead: number;
-};

@@ -1,4 +1,5 @@
-export class LineCheck {
+export declare class LineCheck {
+    #private;
     get running(): boolean;
     /** Whether the line was found to be full. Begins a check if there is no recent verdict. @param {number} now */
     suspect(now: number): boolean;
@@ -10,5 +11,4 @@ export class LineCheck {
     conclude(now: number, full: boolean): void;
     /** Ends a check without a verdict. */
     cancel(): void;
-    #private;
 }

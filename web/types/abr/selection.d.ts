@@ -1,4 +1,5 @@
-export class Selection {
+export declare class Selection {
+    #private;
     /** The rendition that the viewer has chosen, which need not be on offer; null = automatic. */
     chosen: import("./ladder.js").Step | null;
     /** Whether the viewer has chosen audio alone. */
@@ -25,5 +26,4 @@ export class Selection {
     indexIn(ladder: import("./ladder.js").Step[]): number;
     /** Whether the line is known to carry none of some renditions. @param {import("./ladder.js").Step[]} ladder */
     excludes(ladder: import("./ladder.js").Step[]): boolean;
-    #private;
 }

@@ -1,12 +1,19 @@
+export type Offer = {
+    id: string;
+    label: string;
+    language: string;
+    native?: TextTrack;
+};
 /** Captions that can be switched on. native: the browser's own track, when it plays HLS.
  * @typedef {{ id: string, label: string, language: string, native?: TextTrack }} Offer */
-export class Captions {
+export declare class Captions {
+    #private;
     get textTracks(): TextTrackList;
     /** The names of the tracks, for a menu. */
     get labels(): string[];
-    set showing(index: number);
     /** The index of the track that is shown; -1 = none. */
     get showing(): number;
+    set showing(index: number);
     /** Puts the captions over a video element in a shadow tree. @param {HTMLVideoElement} video */
     mount(video: HTMLVideoElement): void;
     /** Shows the captions of the frame on the screen. @param {import("./embedded.js").EmbeddedCaptions} embedded
@@ -15,14 +22,4 @@ export class Captions {
     showEmbedded(embedded: import("./embedded.js").EmbeddedCaptions, seconds: number, visible: boolean, size: number[]): void;
     /** Mirrors the tracks of an element that plays HLS. The browser decodes and draws them. @param {HTMLVideoElement} video */
     showNative(video: HTMLVideoElement): void;
-    #private;
 }
-/**
- * Captions that can be switched on. native: the browser's own track, when it plays HLS.
- */
-export type Offer = {
-    id: string;
-    label: string;
-    language: string;
-    native?: TextTrack;
-};

@@ -1,4 +1,6 @@
-export class EmbeddedCaptions {
+export type Rendition = import("../media/catalog.js").Rendition;
+export declare class EmbeddedCaptions {
+    #private;
     /** The channels that were seen or declared, with their languages; "" = unknown. @type {Map<string, string>} */
     channels: Map<string, string>;
     /** Loads the library, once. Until it is there, no channel has lines. */
@@ -13,6 +15,4 @@ export class EmbeddedCaptions {
     shown(pts: number): void;
     /** The lines that belong to the frame on the screen. @param {string} channel */
     lines(channel: string): import("./decoder.js").Line[];
-    #private;
 }
-export type Rendition = import("../media/catalog.js").Rendition;

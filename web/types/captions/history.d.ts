@@ -1,4 +1,15 @@
-export class History {
+export type Packet = {
+    pts: number;
+    pairs: import("./sei.js").Pair[];
+};
+export type Group = {
+    from: number;
+    to: number;
+    keySize: number;
+    packets: Packet[];
+};
+export declare class History {
+    #private;
     /** Counts the times that it has started over. */
     epoch: number;
     /** What follows may be of another publisher or time. The history stays if it has the next key frame, as after a pause. */
@@ -9,22 +20,5 @@ export class History {
     add(rendition: object, packet: Packet): void;
     /** The packets after one time, up to another. Where groups overlap, the one that reaches furthest counts: the other may have been
      * cut short before its B-frames. @param {number} after @param {number} until */
-    between(after: number, until: number): Packet[];
-    #private;
+    between(after: number, until: number): any[];
 }
-/**
- * the data of one frame
- */
-export type Packet = {
-    pts: number;
-    pairs: import("./sei.js").Pair[];
-};
-/**
- * What has come of one rendition since a key frame.
- */
-export type Group = {
-    from: number;
-    to: number;
-    keySize: number;
-    packets: Packet[];
-};

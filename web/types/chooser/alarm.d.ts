@@ -1,7 +1,7 @@
 /** Wakes one who waits again and again. */
-export class Alarm {
+export declare class Alarm {
+    #private;
     /** @param {number} milliseconds */
     sleep(milliseconds: number): Promise<void>;
     close(): void;
-    #private;
 }

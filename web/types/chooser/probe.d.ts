@@ -1,6 +1,7 @@
 /** How often beat is called. */
-export const BEAT: 100;
-export class Probe {
+export declare const BEAT = 100;
+export declare class Probe {
+    #private;
     /** @param {number} connect how long the relay took to connect, two or three round trips */
     constructor(connect: number);
     frame(): void;
@@ -10,5 +11,4 @@ export class Probe {
     answered(): void;
     /** @returns {"ask" | "silent" | null} what is to be done, or has been found */
     beat(): "ask" | "silent" | null;
-    #private;
 }

@@ -1,5 +1,11 @@
+export type Period = {
+    watched_ms: number;
+    stalls: number;
+    stalled_ms: number;
+};
 /** @typedef {{ watched_ms: number, stalls: number, stalled_ms: number }} Period */
-export class Stalls {
+export declare class Stalls {
+    #private;
     /** @param {number} now */
     frame(now: number): void;
     /** The relay answers, and the track's frames may be rare: the time since the last one was no stall. @param {number} now */
@@ -13,10 +19,4 @@ export class Stalls {
     waited(now: number): void;
     /** Returns what has been counted and begins anew, if a report is due. @returns {Period | null} */
     take(): Period | null;
-    #private;
 }
-export type Period = {
-    watched_ms: number;
-    stalls: number;
-    stalled_ms: number;
-};

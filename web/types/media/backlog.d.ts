@@ -1,4 +1,8 @@
-export class Backlog {
+export type Waiting = import("./samples.js").Sample & {
+    config?: VideoDecoderConfig;
+};
+export declare class Backlog {
+    #private;
     /** Pictures that were never decoded. */
     dropped: number;
     get length(): number;
@@ -13,11 +17,4 @@ export class Backlog {
     follow(before?: Backlog): void;
     /** A decoder begins anew, which it can only do with a key frame. */
     restart(): void;
-    #private;
 }
-/**
- * what its decoder has to be set up for
- */
-export type Waiting = import("./samples.js").Sample & {
-    config?: VideoDecoderConfig;
-};

@@ -1,7 +1,23 @@
+export type Track = {
+    buffer: SourceBuffer;
+    queue: (BufferSource | string)[];
+    codec: string;
+    init?: BufferSource;
+    stale?: boolean;
+    waits?: boolean;
+    ignored?: number;
+    emptying?: boolean;
+};
 /** Whether the browser has what it takes. */
-export const works: boolean;
-export function playable(rendition: import("./catalog.js").Rendition): any;
-export class Buffers {
+export declare const works: boolean;
+/** Whether Media Source Extensions take a rendition. @param {import("./catalog.js").Rendition} rendition */
+export declare const playable: (rendition: import("./catalog.js").Rendition) => any;
+export declare class Buffers {
+    #private;
+    /** An element plays only where all its SourceBuffers have data, so a hidden page needs pictures too. */
+    needsVideo: boolean;
+    /** Whether it has paused the element itself, because the clock stands or media is missing. */
+    waiting: boolean;
     /** @param {{ video: HTMLVideoElement, shown: (pts: number) => void, failed: (err: Error) => void,
      *   captions?: import("../captions/embedded.js").EmbeddedCaptions }} screen */
     constructor({ video, shown, failed, captions }: {
@@ -10,10 +26,6 @@ export class Buffers {
         failed: (err: Error) => void;
         captions?: import("../captions/embedded.js").EmbeddedCaptions;
     });
-    /** An element plays only where all its SourceBuffers have data, so a hidden page needs pictures too. */
-    needsVideo: boolean;
-    /** Whether it has paused the element itself, because the clock stands or media is missing. */
-    waiting: boolean;
     /** Prepares for what is to play together. Returns whether everything has to begin again: a source that plays takes no further
      * SourceBuffer, and stalls on one that gets no data. @param {import("./catalog.js").Rendition[]} renditions */
     expect(renditions: import("./catalog.js").Rendition[]): boolean;
@@ -24,7 +36,7 @@ export class Buffers {
     get position(): number;
     get behind(): number;
     /** Frames that the element had and did not show. It does not count those that a seek passes over. */
-    get dropped(): number;
+    get dropped(): any;
     /** How much the element could play from its position, in milliseconds. */
     get overdue(): number;
     get audible(): boolean;
@@ -55,23 +67,8 @@ export class Buffers {
     /** Whether it has reached the position of its clock, which waits for that after a seek. */
     get settled(): boolean;
     /** Keeps the element at the position. Call it when the clock starts or stops. */
-    steer(): void;
+    steer(): any;
     /** Another publisher, whose times begin anew. */
     restart(): void;
     close(): void;
-    #private;
 }
-/**
- * queue: a string in it is the type of what follows; waits: for a key frame;
- *  ignored: groups in a row; emptying: its stale media is being removed
- */
-export type Track = {
-    buffer: SourceBuffer;
-    queue: (BufferSource | string)[];
-    codec: string;
-    init?: BufferSource;
-    stale?: boolean;
-    waits?: boolean;
-    ignored?: number;
-    emptying?: boolean;
-};

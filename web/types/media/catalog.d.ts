@@ -1,26 +1,3 @@
-/** What can be played of a catalog, the best pictures first.
- * @param {any} catalog @returns {{ video: Rendition[], audio: Rendition[], wall: number | null, run?: string,
- *   dataTracks?: import("./records.js").ListedTrack[] }} wall: the time of
- *   timestamp 0, in milliseconds since 1970; run: the id under which an archive records it */
-export function read(catalog: any): {
-    video: Rendition[];
-    audio: Rendition[];
-    wall: number | null;
-    run?: string;
-    dataTracks?: import("./records.js").ListedTrack[];
-};
-/** Returns a function that tells whether a group of a catalog track is the newest: relays send the newest first.
- * @returns {(now: number, sequence: number) => boolean} */
-export function newestOnly(): (now: number, sequence: number) => boolean;
-/** Whether a decoder that is set up for one plays the other. @param {Rendition} a @param {Rendition} b */
-export function alike(a: Rendition, b: Rendition): boolean;
-/** The boxes of an MP4, each as its name and what is in it. @param {Uint8Array} bytes @returns {Generator<[string, Uint8Array]>} */
-export function boxes(bytes: Uint8Array): Generator<[string, Uint8Array]>;
-/** What is in the box at the end of a path; throws where there is none. @param {Uint8Array} bytes @param {string[]} path */
-export function inside(bytes: Uint8Array, ...path: string[]): Uint8Array<ArrayBufferLike>;
-/**
- * One quality of the pictures or the sound.
- */
 export type Rendition = {
     /**
      * of its track
@@ -95,3 +72,23 @@ export type Rendition = {
      */
     flip?: boolean;
 };
+/** What can be played of a catalog, the best pictures first.
+ * @param {any} catalog @returns {{ video: Rendition[], audio: Rendition[], wall: number | null, run?: string,
+ *   dataTracks?: import("./records.js").ListedTrack[] }} wall: the time of
+ *   timestamp 0, in milliseconds since 1970; run: the id under which an archive records it */
+export declare function read(catalog: any): {
+    video: Rendition[];
+    audio: Rendition[];
+    wall: number | null;
+    run?: string;
+    dataTracks?: import("./records.js").ListedTrack[];
+};
+/** Returns a function that tells whether a group of a catalog track is the newest: relays send the newest first.
+ * @returns {(now: number, sequence: number) => boolean} */
+export declare function newestOnly(): (now: number, sequence: number) => boolean;
+/** Whether a decoder that is set up for one plays the other. @param {Rendition} a @param {Rendition} b */
+export declare function alike(a: Rendition, b: Rendition): boolean;
+/** The boxes of an MP4, each as its name and what is in it. @param {Uint8Array} bytes @returns {Generator<[string, Uint8Array]>} */
+export declare function boxes(bytes: Uint8Array): Generator<[string, Uint8Array]>;
+/** What is in the box at the end of a path; throws where there is none. @param {Uint8Array} bytes @param {string[]} path */
+export declare function inside(bytes: Uint8Array, ...path: string[]): Uint8Array<ArrayBufferLike>;

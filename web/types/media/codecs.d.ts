@@ -1,6 +1,9 @@
 /** Whether the browser has what it takes. Over plain HTTP it has not. */
-export const works: boolean;
-export class Codecs {
+export declare const works: boolean;
+export declare class Codecs {
+    #private;
+    /** Sound plays on without pictures. */
+    needsVideo: boolean;
     /** @param {{ canvas: HTMLCanvasElement, shown: (pts: number) => void, sounds: (allowed: boolean) => void, failed: (err: Error) => void,
      *   captions?: import("../captions/embedded.js").EmbeddedCaptions }} screen */
     constructor({ canvas, shown, sounds, failed, captions }: {
@@ -10,8 +13,6 @@ export class Codecs {
         failed: (err: Error) => void;
         captions?: import("../captions/embedded.js").EmbeddedCaptions;
     });
-    /** Sound plays on without pictures. */
-    needsVideo: boolean;
     /** Forgets what it has, and plays by a clock from now on; null: live. @param {import("./playback.js").PlaybackClock | null} clock */
     follow(clock: import("./playback.js").PlaybackClock | null): void;
     /** Whether it has reached the position of its clock, which waits for that after a seek. A hidden page draws nothing. */
@@ -19,7 +20,7 @@ export class Codecs {
     /** Keeps the sound at the position. Call it when the clock starts or stops. */
     steer(): void;
     /** The timestamp that is on, in milliseconds; null: nothing is. Pictures keep to the sound, which cannot jump unheard. */
-    get position(): number;
+    get position(): any;
     /** How far behind the newest frame we play, in milliseconds. */
     get behind(): number;
     /** Frames that came in time and were not shown. */
@@ -27,7 +28,7 @@ export class Codecs {
     /** How much video is here and should have been shown, in milliseconds. */
     get overdue(): number;
     /** Whether the page may sound. */
-    get audible(): boolean;
+    get audible(): any;
     /** @param {number} volume 0 to 1 */
     set volume(volume: number);
     /** @param {boolean} paused the last picture stays */
@@ -48,11 +49,10 @@ export class Codecs {
     /** No frame follows for now, so a seek has to show the last one. @param {import("./catalog.js").Rendition} rendition */
     rest(rendition: import("./catalog.js").Rendition): void;
     /** Whether a rendition that is to be replaced is still shown. @param {import("./catalog.js").Rendition} rendition */
-    needs(rendition: import("./catalog.js").Rendition): boolean;
+    needs(rendition: import("./catalog.js").Rendition): any;
     /** Stops waiting for what a subscription brought. @param {unknown} way */
     forget(way: unknown): void;
     /** Another publisher. */
     restart(): void;
     close(): void;
-    #private;
 }

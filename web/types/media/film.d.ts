@@ -1,6 +1,7 @@
-export class Film extends EventTarget {
-    /** @param {Engine} engine */
-    constructor(engine: Engine);
+import { Selection } from "../abr/selection.js";
+export type Engine = import("./codecs.js").Codecs | import("./buffers.js").Buffers;
+export declare class Film extends EventTarget {
+    #private;
     /** Which video plays, here and in recordings. */
     quality: Selection;
     /** The least that the jitter buffer holds, in milliseconds. */
@@ -12,18 +13,20 @@ export class Film extends EventTarget {
     /** When the broadcast vanished, or the session was lost, although its publisher had not finished; null: that is not so.
      * @type {number | null} */
     interrupted: number | null;
-    set audioOnly(audioOnly: boolean);
+    /** @param {Engine} engine */
+    constructor(engine: Engine);
     /** Whether the viewer has chosen audio alone. */
     get audioOnly(): boolean;
-    set viewer(viewer: () => {
-        size: number[];
-        audible: boolean;
-    });
+    set audioOnly(audioOnly: boolean);
     /** Tells the size of the player in device pixels, and whether it can be heard. */
     get viewer(): () => {
         size: number[];
         audible: boolean;
     };
+    set viewer(viewer: () => {
+        size: number[];
+        audible: boolean;
+    });
     /** Whether the line is too slow for the lowest rendition, or for the one that the viewer has chosen. */
     get slow(): boolean;
     /** The qualities of the picture, the best first, and the index of the one that plays. */
@@ -40,10 +43,10 @@ export class Film extends EventTarget {
     get recentAudio(): import("./playback.js").Handover["audio"];
     /** Whether the browser decodes the video or the audio only as a transcoder makes it, which no recording has. */
     get substituted(): boolean;
-    /** Chooses an audio track, also one that is not there yet. @param {string} name */
-    set audioTrack(name: string);
     /** The name of the audio track that the viewer has chosen; "" = none. */
     get audioTrack(): string;
+    /** Chooses an audio track, also one that is not there yet. @param {string} name */
+    set audioTrack(name: string);
     /** Goes on with another engine. The caller has closed the one before. @param {Engine} engine */
     set engine(engine: Engine);
     /** A film that is paused receives nothing, and resumes with the newest group. @param {boolean} paused */
@@ -62,11 +65,11 @@ export class Film extends EventTarget {
         path: string;
     };
     /** The timestamp of the newest frame, in milliseconds; null: nothing comes. */
-    get edge(): number;
+    get edge(): any;
     /** The timestamp that is on. The engine counts in those within the frames, which some publishers take from another clock. */
-    get position(): number;
+    get position(): any;
     /** Whether anything comes, or else the picture is still: video without audio may send nothing then. */
-    get flows(): boolean;
+    get flows(): any;
     /** When the picture at a timestamp was taken, in milliseconds since 1970; null: the publisher does not say.
      * @param {number} pts in milliseconds */
     taken(pts: number): number;
@@ -75,10 +78,4 @@ export class Film extends EventTarget {
     /** Plays for as long as the link lasts. @param {import("../chooser/link.js").Link} link @param {string} broadcast */
     play(link: import("../chooser/link.js").Link, broadcast: string): Promise<void>;
     close(): void;
-    #private;
 }
-/**
- * What shows a broadcast: WebCodecs or Media Source Extensions.
- */
-export type Engine = import("./codecs.js").Codecs | import("./buffers.js").Buffers;
-import { Selection } from "../abr/selection.js";

@@ -4,4 +4,4 @@
  * and the audio of all other tabs then freeze for good. `getOutputTimestamp` makes the same call.
  * @param {Pick<AudioContext, "outputLatency">} context @param {number} running for how many seconds it has been running
  * @param {string} [agent] */
-export function outputLatency(context: Pick<AudioContext, "outputLatency">, running: number, agent?: string): number;
+export declare function outputLatency(context: Pick<AudioContext, "outputLatency">, running: number, agent?: string): number;

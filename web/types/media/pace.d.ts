@@ -1,4 +1,5 @@
-export class Pace {
+export declare class Pace {
+    #private;
     /** Milliseconds that the tracks ask for by themselves. */
     hold: number;
     /** Milliseconds that the page asks for. */
@@ -19,10 +20,10 @@ export class Pace {
     drop(way: unknown): void;
     /** Another publisher: what was learnt does not hold. */
     restart(): void;
-    #private;
 }
 /** Measures how long a decoder takes, one frame at a time. */
-export class Stopwatch {
+export declare class Stopwatch {
+    #private;
     /** Milliseconds from its input to its output. */
     takes: number;
     /** A frame goes into the decoder. @param {number} now @param {number} pts */
@@ -31,5 +32,4 @@ export class Stopwatch {
     stop(now: number, pts: number): boolean;
     /** What is in the decoder may never come out. */
     reset(): void;
-    #private;
 }

@@ -1,6 +1,14 @@
+import { Backlog } from "./backlog.js";
+export type Stream = {
+    rendition: import("./catalog.js").Rendition;
+    config: VideoDecoderConfig;
+    backlog: Backlog;
+    newest: number;
+};
 /** One quality of the picture, or what replaces it.
  * @typedef {{ rendition: import("./catalog.js").Rendition, config: VideoDecoderConfig, backlog: Backlog, newest: number }} Stream */
-export class Picture {
+export declare class Picture {
+    #private;
     /** @param {HTMLCanvasElement} canvas @param {() => number | null} position the timestamp that is on, in milliseconds
      * @param {(pts: number) => void} shown is told of each picture on the canvas
      * @param {(err: Error) => void} failed is told when no decoder takes the pictures
@@ -20,15 +28,4 @@ export class Picture {
     /** @param {import("./catalog.js").Rendition} rendition @param {import("./samples.js").Sample} sample */
     put(rendition: import("./catalog.js").Rendition, sample: import("./samples.js").Sample): void;
     close(): void;
-    #private;
 }
-/**
- * One quality of the picture, or what replaces it.
- */
-export type Stream = {
-    rendition: import("./catalog.js").Rendition;
-    config: VideoDecoderConfig;
-    backlog: Backlog;
-    newest: number;
-};
-import { Backlog } from "./backlog.js";

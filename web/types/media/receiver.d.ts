@@ -1,53 +1,11 @@
+import { Reception } from "../abr/reception.js";
+import { Bell } from "../broadcast.js";
+import { Liveness } from "./liveness.js";
+import { RecentGroups } from "./recentgroups.js";
+import { Sequence } from "./sequence.js";
 /** Milliseconds: how often the player looks for what is late. */
-export const TICK: 100;
-export class Receiver {
-    /** @param {import("./film.js").Engine} engine @param {import("./renditions.js").Renditions} renditions @param {Owner} owner */
-    constructor(engine: import("./film.js").Engine, renditions: import("./renditions.js").Renditions, owner: Owner);
-    /** The newest session, its link, and the path of the broadcast in it.
-     * @type {{ session: import("../moq.js").Session, link: import("../chooser/link.js").Link, broadcast: string } | null} */
-    connection: {
-        session: import("../moq.js").Session;
-        link: import("../chooser/link.js").Link;
-        broadcast: string;
-    } | null;
-    /** Rings when the broadcast is announced. */
-    arrival: Bell;
-    /** The bytes that have arrived since the owner last set this to 0. */
-    bytes: number;
-    /** The timestamp of the newest frame, in milliseconds. @type {number | null} */
-    stamp: number | null;
-    /** When the last frame arrived. */
-    came: number;
-    /** The link that the last frame came over. @type {import("../chooser/link.js").Link | null} */
-    delivered: import("../chooser/link.js").Link | null;
-    engine: import("./film.js").Engine;
-    /** What plays. Of a kind, the newest is last: those before go on until it has taken over. */
-    get playing(): Playing[];
-    /** What is received without playing. */
-    get trial(): Playing;
-    /** The audio that is received, if there is any. */
-    get heard(): Playing;
-    /** Subscribes to everything again, over the newest session. */
-    resubscribe(): void;
-    leaveAll(): void;
-    /** Passes over what is late, and ends the subscriptions that were replaced. Call it every TICK. */
-    look(): void;
-    /** @param {"video" | "audio"} kind @param {Rendition} [wanted] none: nothing of the kind
-     * @param {boolean} [narrow] the line has no room for the one before to go on until this one has caught up */
-    take(kind: "video" | "audio", wanted?: Rendition, narrow?: boolean): void;
-    /** Receives a rendition without playing it. The rule ends that within seconds. @param {Rendition} [rendition] */
-    try(rendition?: Rendition): void;
-    /** The rendition of a kind that was chosen last. @param {"video" | "audio"} kind */
-    newest(kind: "video" | "audio"): Playing;
-    #private;
-}
+export declare const TICK = 100;
 export type Rendition = import("./catalog.js").Rendition;
-/**
- * came: when its last frame did; link: over which, while that subscription lasts; resumed: when a subscription began to bring
- * what it had missed; held: what a trial has brought, until the engine takes it; recent: only of audio; narrow: see take;
- * stamp: the timestamp of its newest frame; from: frames before this timestamp are dropped, see isPast;
- * released: when the engine took what was held
- */
 export type Playing = {
     rendition: Rendition;
     sequence: Sequence<any>;
@@ -64,9 +22,6 @@ export type Playing = {
     from: number;
     released: number;
 };
-/**
- * What a receiver asks and tells the player.
- */
 export type Owner = {
     /**
      * the least that the jitter buffer holds, in milliseconds
@@ -93,8 +48,44 @@ export type Owner = {
      */
     foreign: () => void;
 };
-import { Bell } from "../broadcast.js";
-import { Sequence } from "./sequence.js";
-import { Reception } from "../abr/reception.js";
-import { Liveness } from "./liveness.js";
-import { RecentGroups } from "./recentgroups.js";
+export declare class Receiver {
+    #private;
+    engine: import("./film.js").Engine;
+    /** The newest session, its link, and the path of the broadcast in it.
+     * @type {{ session: import("../moq.js").Session, link: import("../chooser/link.js").Link, broadcast: string } | null} */
+    connection: {
+        session: import("../moq.js").Session;
+        link: import("../chooser/link.js").Link;
+        broadcast: string;
+    } | null;
+    /** Rings when the broadcast is announced. */
+    arrival: Bell;
+    /** The bytes that have arrived since the owner last set this to 0. */
+    bytes: number;
+    /** The timestamp of the newest frame, in milliseconds. @type {number | null} */
+    stamp: number | null;
+    /** When the last frame arrived. */
+    came: number;
+    /** The link that the last frame came over. @type {import("../chooser/link.js").Link | null} */
+    delivered: import("../chooser/link.js").Link | null;
+    /** @param {import("./film.js").Engine} engine @param {import("./renditions.js").Renditions} renditions @param {Owner} owner */
+    constructor(engine: import("./film.js").Engine, renditions: import("./renditions.js").Renditions, owner: Owner);
+    /** What plays. Of a kind, the newest is last: those before go on until it has taken over. */
+    get playing(): Playing[];
+    /** What is received without playing. */
+    get trial(): Playing;
+    /** The audio that is received, if there is any. */
+    get heard(): Playing;
+    /** Subscribes to everything again, over the newest session. */
+    resubscribe(): void;
+    leaveAll(): void;
+    /** Passes over what is late, and ends the subscriptions that were replaced. Call it every TICK. */
+    look(): void;
+    /** @param {"video" | "audio"} kind @param {Rendition} [wanted] none: nothing of the kind
+     * @param {boolean} [narrow] the line has no room for the one before to go on until this one has caught up */
+    take(kind: "video" | "audio", wanted?: Rendition, narrow?: boolean): void;
+    /** Receives a rendition without playing it. The rule ends that within seconds. @param {Rendition} [rendition] */
+    try(rendition?: Rendition): void;
+    /** The rendition of a kind that was chosen last. @param {"video" | "audio"} kind */
+    newest(kind: "video" | "audio"): Playing;
+}

@@ -1,5 +1,10 @@
+export type RecentGroup = {
+    payloads: Uint8Array[];
+    complete: boolean;
+};
 /** The first frames of a group. complete: it has no others. @typedef {{ payloads: Uint8Array[], complete: boolean }} RecentGroup */
-export class RecentGroups {
+export declare class RecentGroups {
+    #private;
     /** @param {number} sequence */
     get(sequence: number): RecentGroup;
     /** A frame has arrived. Two sessions may bring the same one. Of a group that exceeds the bounds alone, the beginning is kept.
@@ -7,12 +12,4 @@ export class RecentGroups {
     add(sequence: number, index: number, payload: Uint8Array): void;
     /** A group has ended. @param {number} sequence @param {number} frames how many it had */
     end(sequence: number, frames: number): void;
-    #private;
 }
-/**
- * The first frames of a group. complete: it has no others.
- */
-export type RecentGroup = {
-    payloads: Uint8Array[];
-    complete: boolean;
-};

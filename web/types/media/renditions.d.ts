@@ -1,9 +1,12 @@
+export type Rendition = import("./catalog.js").Rendition;
+export type Catalog = import("./catalogs.js").Catalog;
 /** @typedef {import("./catalog.js").Rendition} Rendition */
 /** @typedef {import("./catalogs.js").Catalog} Catalog */
 /** The broadcast that has a rendition's track. In hang a reference resolves like a relative URL, and one that leads above the
  * root names nothing: then this throws. @param {Rendition} rendition @param {string} source the broadcast that is played */
-export function broadcastOf({ broadcast, track }: Rendition, source: string): string;
-export class Renditions {
+export declare function broadcastOf({ broadcast, track }: Rendition, source: string): string;
+export declare class Renditions {
+    #private;
     source: Catalog;
     transcoded: Catalog | null;
     /** Codecs that the browser does not decode. */
@@ -21,7 +24,4 @@ export class Renditions {
     failed(now: number, { kind, name, broadcast, track }: Rendition): void;
     /** Another session may have other rights and routes. */
     forgetFailures(): void;
-    #private;
 }
-export type Rendition = import("./catalog.js").Rendition;
-export type Catalog = import("./catalogs.js").Catalog;

@@ -1,3 +1,25 @@
+import { Timeline } from "./timeline.js";
+export type Connection = {
+    session: import("../moq.js").Session;
+    link: import("../chooser/link.js").Link;
+    prefix: string;
+};
+export type RecordedTrack = {
+    rendition: import("./catalog.js").Rendition;
+    /**
+     * the name of that track
+     */
+    timeline: string;
+    start: number;
+    /**
+     * Infinity until it has ended
+     */
+    end: number;
+};
+export type DataIndex = {
+    timeline: Timeline;
+    absent: boolean;
+};
 /** prefix: under which this relay has the runs of the broadcast.
  * @typedef {{ session: import("../moq.js").Session, link: import("../chooser/link.js").Link, prefix: string }} Connection */
 /** @typedef {object} RecordedTrack
@@ -6,9 +28,8 @@
  * @property {number} start
  * @property {number} end Infinity until it has ended */
 /** The timeline of a data track. absent: the archive has refused it. @typedef {{ timeline: Timeline, absent: boolean }} DataIndex */
-export class Replay {
-    /** @param {string} run @param {Pick<typeof import("../chooser/clock.js").clock, "sleep">} clock @param {() => void} changed */
-    constructor(run: string, clock: Pick<typeof import("../chooser/clock.js").clock, "sleep">, changed: () => void);
+export declare class Replay {
+    #private;
     /** What the publisher's newest catalog says. @type {import("./catalogs.js").Catalog} */
     catalog: import("./catalogs.js").Catalog;
     /** The best video first. Audio is in the publisher's order, since the first is the default, as it is live. @type {RecordedTrack[]} */
@@ -18,9 +39,11 @@ export class Replay {
     /** The spans of the broadcast; null: the archive lists none; undefined: it has not answered on this connection.
      * @type {import("./spans.js").Listing | null | undefined} */
     listing: import("./spans.js").Listing | null | undefined;
-    set connection(connection: Connection);
+    /** @param {string} run @param {Pick<typeof import("../chooser/clock.js").clock, "sleep">} clock @param {() => void} changed */
+    constructor(run: string, clock: Pick<typeof import("../chooser/clock.js").clock, "sleep">, changed: () => void);
     /** Where it is announced; null: nowhere at the moment. */
     get connection(): Connection;
+    set connection(connection: Connection);
     /** When the newest group begins, of the timelines that are followed; -Infinity: unknown. */
     get newest(): number;
     /** How long a group lasts, in the followed timeline that has the longest. */
@@ -46,33 +69,4 @@ export class Replay {
     firstFrom({ rendition }: RecordedTrack, start: number, signal: AbortSignal): Promise<number>;
     /** Its name in the session of the connection. Throws without one. */
     get path(): string;
-    #private;
 }
-/**
- * prefix: under which this relay has the runs of the broadcast.
- */
-export type Connection = {
-    session: import("../moq.js").Session;
-    link: import("../chooser/link.js").Link;
-    prefix: string;
-};
-export type RecordedTrack = {
-    rendition: import("./catalog.js").Rendition;
-    /**
-     * the name of that track
-     */
-    timeline: string;
-    start: number;
-    /**
-     * Infinity until it has ended
-     */
-    end: number;
-};
-/**
- * The timeline of a data track. absent: the archive has refused it.
- */
-export type DataIndex = {
-    timeline: Timeline;
-    absent: boolean;
-};
-import { Timeline } from "./timeline.js";

@@ -1,5 +1,6 @@
 /** @template T */
-export class Sequence<T> {
+export declare class Sequence<T> {
+    #private;
     /** @param {(frame: T) => void} out takes the frames in order */
     constructor(out: (frame: T) => void);
     /** The group at which another subscription has to begin so that no frame is missing; -1 = none has come. */
@@ -17,5 +18,4 @@ export class Sequence<T> {
     advance(due: (first: T) => boolean): number;
     /** Cancels the groups that are still on their way. */
     close(): void;
-    #private;
 }

@@ -1,4 +1,5 @@
-export class Sound {
+export declare class Sound {
+    #private;
     /** @param {(allowed: boolean) => void} changed is told when the page may sound, and when it may not any more
      * @param {(pts: number) => void} ready is told of sound that is decoded, in milliseconds: a decoder keeps some back */
     constructor(changed: (allowed: boolean) => void, ready: (pts: number) => void);
@@ -18,5 +19,4 @@ export class Sound {
     /** The timestamp that is heard now, in milliseconds; null: none is. */
     get position(): number;
     close(): void;
-    #private;
 }

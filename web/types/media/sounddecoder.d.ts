@@ -1,4 +1,5 @@
-export class SoundDecoder {
+export declare class SoundDecoder {
+    #private;
     /** @param {MessagePort} speaker takes what is decoded
      * @param {(pts: number) => void} ready is told of sound that is decoded, in milliseconds: a decoder keeps some back */
     constructor(speaker: MessagePort, ready: (pts: number) => void);
@@ -11,5 +12,4 @@ export class SoundDecoder {
     /** Tells which timestamp belongs to now. @param {number} position in milliseconds */
     follow(position: number): void;
     close(): void;
-    #private;
 }

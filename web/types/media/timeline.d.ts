@@ -1,5 +1,10 @@
+export type Entry = {
+    time: number;
+    group: number;
+};
 /** @typedef {{ time: number, group: number }} Entry */
-export class Timeline {
+export declare class Timeline {
+    #private;
     /** Whether it has come. It may be empty all the same: retention has deleted the track. */
     arrived: boolean;
     /** The newest entry; undefined: there is none. */
@@ -19,9 +24,4 @@ export class Timeline {
     after(group: number): number;
     /** How long a group lasts on average. */
     get step(): number;
-    #private;
 }
-export type Entry = {
-    time: number;
-    group: number;
-};

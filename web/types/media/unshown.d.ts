@@ -1,4 +1,5 @@
-export class Unshown {
+export declare class Unshown {
+    #private;
     /** Frames that came in time and were passed over, except to catch up. */
     dropped: number;
     /** @param {number} now @param {number} pts @param {number | null} position the timestamp that is due */
@@ -10,5 +11,4 @@ export class Unshown {
     overdue(position: number | null): number;
     /** The timestamps begin anew. */
     clear(): void;
-    #private;
 }

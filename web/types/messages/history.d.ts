@@ -1,14 +1,14 @@
 /** @template {{ frames: { payload: Uint8Array }[] }} Group */
-export class History<Group extends {
+export declare class History<Group extends {
     frames: {
         payload: Uint8Array;
     }[];
 }> {
-    /** @param {number} maxAge how long a group is kept once the next has begun @param {number} maxBytes */
-    constructor(maxAge: number, maxBytes: number);
+    #private;
     /** The oldest first. */
     groups: Group[];
+    /** @param {number} maxAge how long a group is kept once the next has begun @param {number} maxBytes */
+    constructor(maxAge: number, maxBytes: number);
     /** Adds a group, after which the one before does not grow any more. @param {number} now @param {Group} group */
     add(now: number, group: Group): void;
-    #private;
 }

@@ -1,15 +1,3 @@
-export class Controls {
-    /** @param {HTMLElement} host @param {Actions} actions */
-    constructor(host: HTMLElement, actions: Actions);
-    canvas: HTMLCanvasElement;
-    video: HTMLVideoElement;
-    /** @param {View} view */
-    show(view: View): void;
-    #private;
-}
-/**
- * What a viewer can do.
- */
 export type Actions = {
     togglePlay: () => void;
     toggleSound: () => void;
@@ -29,9 +17,6 @@ export type Actions = {
      */
     chooseCaptions: (index: number) => void;
 };
-/**
- * What there is to show.
- */
 export type View = {
     state: import("./state.js").State;
     /**
@@ -97,3 +82,12 @@ export type View = {
     fullScreen: boolean;
     facts: string;
 };
+export declare class Controls {
+    #private;
+    canvas: HTMLCanvasElement;
+    video: HTMLVideoElement;
+    /** @param {HTMLElement} host @param {Actions} actions */
+    constructor(host: HTMLElement, actions: Actions);
+    /** @param {View} view */
+    show(view: View): void;
+}

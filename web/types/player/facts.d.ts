@@ -1,6 +1,6 @@
 /** @param {{ latency: number | null, behind: number, frames: number, relay: string, transport: string, bitrate: number }} stats
  * @param {import("../media/catalog.js").Rendition} [video] */
-export function factsOf(stats: {
+export declare function factsOf(stats: {
     latency: number | null;
     behind: number;
     frames: number;

@@ -1,19 +1,3 @@
-export class Feed {
-    /** @param {import("../media/records.js").ListedTrack} track @param {import("./schedule.js").Schedule} schedule
-     * @param {{ cursor?: Cursor | null, open?: OpenReader }} [options] cursor: goes on after it */
-    constructor(track: import("../media/records.js").ListedTrack, schedule: import("./schedule.js").Schedule, { cursor, open }?: {
-        cursor?: Cursor | null;
-        open?: OpenReader;
-    });
-    /** The last frame that was taken; null = none. @type {Cursor | null} */
-    cursor: Cursor | null;
-    /** The time of that frame. */
-    newest: number;
-    /** Does what is due. Call it every BEAT. @param {Place} place */
-    beat(place: Place): void;
-    close(): void;
-    #private;
-}
 export type Cursor = {
     group: number;
     index: number;
@@ -34,9 +18,6 @@ export type Reader = {
 export type OpenReader = (path: string, track: string, options: {
     start?: number;
 }) => Reader;
-/**
- * Where the tracks of what plays are.
- */
 export type Place = {
     session: import("../moq.js").Session;
     /**
@@ -49,3 +30,19 @@ export type Place = {
         index(track: string): import("../media/replay.js").DataIndex;
     } | null;
 };
+export declare class Feed {
+    #private;
+    /** The last frame that was taken; null = none. @type {Cursor | null} */
+    cursor: Cursor | null;
+    /** The time of that frame. */
+    newest: number;
+    /** @param {import("../media/records.js").ListedTrack} track @param {import("./schedule.js").Schedule} schedule
+     * @param {{ cursor?: Cursor | null, open?: OpenReader }} [options] cursor: goes on after it */
+    constructor(track: import("../media/records.js").ListedTrack, schedule: import("./schedule.js").Schedule, { cursor, open }?: {
+        cursor?: Cursor | null;
+        open?: OpenReader;
+    });
+    /** Does what is due. Call it every BEAT. @param {Place} place */
+    beat(place: Place): void;
+    close(): void;
+}

@@ -1,15 +1,3 @@
-export class SharedMediaSession {
-    /** @param {MediaSession} session @param {Anchor | null} anchor */
-    constructor(session: MediaSession, anchor: Anchor | null);
-    /** A player keeps the session through pauses and stalls, and loses it when it is muted or over. @param {Player} player @param {Status} status */
-    update(player: Player, { state, audible, webAudio }: Status): void;
-    /** @param {Player} player */
-    release(player: Player): void;
-    #private;
-}
-/**
- * What the session reads and controls.
- */
 export type Player = Pick<HTMLVideoElement, "play" | "pause" | "paused" | "currentTime" | "duration" | "seekable" | "title" | "poster">;
 export type Status = {
     state: import("./state.js").State;
@@ -22,10 +10,16 @@ export type Status = {
      */
     webAudio: boolean;
 };
-/**
- * What keeps a session open for Web Audio.
- */
 export type Anchor = {
     play(player: Player, paused: boolean): void;
     stop(): void;
 };
+export declare class SharedMediaSession {
+    #private;
+    /** @param {MediaSession} session @param {Anchor | null} anchor */
+    constructor(session: MediaSession, anchor: Anchor | null);
+    /** A player keeps the session through pauses and stalls, and loses it when it is muted or over. @param {Player} player @param {Status} status */
+    update(player: Player, { state, audible, webAudio }: Status): void;
+    /** @param {Player} player */
+    release(player: Player): void;
+}

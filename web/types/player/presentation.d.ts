@@ -1,6 +1,12 @@
+export type Video = HTMLVideoElement & {
+    webkitEnterFullscreen?: () => void;
+    webkitExitFullscreen?: () => void;
+    webkitDisplayingFullscreen?: boolean;
+};
 /** A video element with WebKit's own API for full screen.
  * @typedef {HTMLVideoElement & { webkitEnterFullscreen?: () => void, webkitExitFullscreen?: () => void, webkitDisplayingFullscreen?: boolean }} Video */
-export class Presentation {
+export declare class Presentation {
+    #private;
     /** @param {HTMLElement} host @param {Video} video in its shadow root
      * @param {{ pipeline: () => import("./pipeline.js").Pipeline | null, setPaused: (paused: boolean) => void }} player */
     constructor(host: HTMLElement, video: Video, { pipeline, setPaused }: {
@@ -12,12 +18,12 @@ export class Presentation {
     get videoFullScreen(): boolean;
     /** Whether the browser shows the video element outside the page, with its own controls. */
     get native(): boolean;
-    get fullScreen(): boolean;
+    get fullScreen(): any;
     get canFloat(): boolean;
     get canVideoFullScreen(): boolean;
     get canFullScreen(): boolean;
     /** Enters picture-in-picture. */
-    float(): Promise<PictureInPictureWindow>;
+    float(): Promise<any>;
     /** If the browser refuses because the video came too long after the click, the player stays on the video element, so that the
      * next click works at once. */
     enterVideoFullScreen(): Promise<void>;
@@ -26,13 +32,4 @@ export class Presentation {
     toggleFullScreen(): Promise<void>;
     /** Takes the video back into the page. */
     exitNative(): void;
-    #private;
 }
-/**
- * A video element with WebKit's own API for full screen.
- */
-export type Video = HTMLVideoElement & {
-    webkitEnterFullscreen?: () => void;
-    webkitExitFullscreen?: () => void;
-    webkitDisplayingFullscreen?: boolean;
-};

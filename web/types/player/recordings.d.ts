@@ -1,8 +1,10 @@
+import { Replay } from "../media/replay.js";
+export type Span = import("../media/spans.js").Span;
+export type Listing = import("../media/spans.js").Listing;
 /** @typedef {import("../media/spans.js").Span} Span */
 /** @typedef {import("../media/spans.js").Listing} Listing */
-export class Recordings {
-    /** @param {ConstructorParameters<typeof Replay>[1]} clock @param {() => void} changed */
-    constructor(clock: ConstructorParameters<typeof Replay>[1], changed: () => void);
+export declare class Recordings {
+    #private;
     /** The runs that are announced. @type {Set<string>} */
     runs: Set<string>;
     /** Where they are. @type {import("../media/replay.js").Connection | null} */
@@ -11,6 +13,8 @@ export class Recordings {
     head: string;
     /** What can be played, in order, without what retention is known to have deleted. @type {Span[]} */
     spans: Span[];
+    /** @param {ConstructorParameters<typeof Replay>[1]} clock @param {() => void} changed */
+    constructor(clock: ConstructorParameters<typeof Replay>[1], changed: () => void);
     /** Names the timeline; "" = there is none. */
     get id(): string;
     /** Opens the replay of a run, until an update does not need it. @param {string} run */
@@ -29,8 +33,4 @@ export class Recordings {
         playing: Span | null;
     }): void;
     close(): void;
-    #private;
 }
-export type Span = import("../media/spans.js").Span;
-export type Listing = import("../media/spans.js").Listing;
-import { Replay } from "../media/replay.js";

@@ -1,12 +1,26 @@
-export class Rewind {
-    /** @param {Live} live @param {import("../media/film.js").Engine} engine @param {Options} options */
-    constructor(live: Live, engine: import("../media/film.js").Engine, options: Options);
+import { Playback } from "../media/playback.js";
+export type Live = Pick<import("../media/film.js").Film, "announced" | "ended" | "run" | "edge" | "position" | "qualities" | "substituted" | "recentAudio" | "suspended" | "paused">;
+export type Options = import("../media/playback.js").Options & {
+    run: string;
+};
+export type Place = {
+    timeline: string;
+    run: string;
+    at: number;
+    position: number;
+    seekable: [number, number];
+    currentTime: number;
+};
+export declare class Rewind {
+    #private;
     /** What plays in place of the live broadcast. @type {Playback | null} */
     playback: Playback | null;
     /** Is called before the position jumps. played: what played has reached its end, and the viewer has not sought. */
     moved: (played: boolean) => void;
+    /** @param {Live} live @param {import("../media/film.js").Engine} engine @param {Options} options */
+    constructor(live: Live, engine: import("../media/film.js").Engine, options: Options);
     /** The ids of the runs that are announced, the oldest first. */
-    get runs(): string[];
+    get runs(): any[];
     /** From when to when the player can seek; null: it cannot. @returns {[number, number] | null} */
     get seekable(): [number, number] | null;
     /** null: there is no recording to tell it by. */
@@ -39,27 +53,4 @@ export class Rewind {
     /** Does what is due. Call it about twenty times a second. */
     tick(): void;
     close(): void;
-    #private;
 }
-/**
- * What it needs of the live broadcast.
- */
-export type Live = Pick<import("../media/film.js").Film, "announced" | "ended" | "run" | "edge" | "position" | "qualities" | "substituted" | "recentAudio" | "suspended" | "paused">;
-/**
- * run: the one to play; "" = the newest
- */
-export type Options = import("../media/playback.js").Options & {
-    run: string;
-};
-/**
- * Where a live viewer was in a timeline, which run was live, and when.
- */
-export type Place = {
-    timeline: string;
-    run: string;
-    at: number;
-    position: number;
-    seekable: [number, number];
-    currentTime: number;
-};
-import { Playback } from "../media/playback.js";

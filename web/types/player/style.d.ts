@@ -1,1 +1,1 @@
-export const style: () => CSSStyleSheet;
+export declare const style: () => CSSStyleSheet;

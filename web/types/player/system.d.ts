@@ -1,6 +1,6 @@
+import { SharedMediaSession } from "./mediasession.js";
 /** The page's media session; null if the browser has none. Only Chromium, which alone has userAgentData, needs silence beside Web Audio. */
-export function mediaSession(): SharedMediaSession;
+export declare function mediaSession(): SharedMediaSession;
 /** Without the type "playback", an iPhone's silent switch mutes Web Audio, and its lock screen shows no controls for it
  * (AudioContext::isNowPlayingEligible in WebKit). */
-export function requestPlaybackAudio(): void;
-import { SharedMediaSession } from "./mediasession.js";
+export declare function requestPlaybackAudio(): void;

@@ -1,4 +1,5 @@
-export class Viewport {
+export declare class Viewport {
+    #private;
     /** Watches an element until the signal aborts. @param {HTMLElement} host @param {() => void} changed @param {AbortSignal} signal */
     constructor(host: HTMLElement, changed: () => void, signal: AbortSignal);
     /** Whether the player is in or near the viewport. An element with display: none is not. */
@@ -7,5 +8,4 @@ export class Viewport {
     get drawn(): boolean;
     /** Width and height in device pixels, at least 1. */
     get pixels(): number[];
-    #private;
 }

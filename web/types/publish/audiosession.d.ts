@@ -1,4 +1,4 @@
 /** @param {object} holder */
-export function holdAudioSession(holder: object): void;
+export declare function holdAudioSession(holder: object): void;
 /** The last holder restores the type, unless the page has set another. @param {object} holder */
-export function releaseAudioSession(holder: object): void;
+export declare function releaseAudioSession(holder: object): void;

@@ -1,11 +1,4 @@
-/** ftyp and moov. @param {Format} format */
-export function head(format: Format): Uint8Array<ArrayBuffer>;
-/** moof and mdat. @param {number} sequence @param {number} time of the first sample, in units of the track's timescale @param {Sample[]} samples */
-export function fragment(sequence: number, time: number, samples: Sample[]): Uint8Array<ArrayBuffer>;
 export type Bytes = Uint8Array | number[];
-/**
- * A track, as its head and both catalogs describe it.
- */
 export type Format = {
     kind: "video" | "audio";
     /**
@@ -36,11 +29,12 @@ export type Format = {
     sampleRate?: number;
     channels?: number;
 };
-/**
- * A picture, or a packet of sound.
- */
 export type Sample = {
     duration: number;
     key: boolean;
     data: Uint8Array;
 };
+/** ftyp and moov. @param {Format} format */
+export declare function head(format: Format): Uint8Array<ArrayBuffer>;
+/** moof and mdat. @param {number} sequence @param {number} time of the first sample, in units of the track's timescale @param {Sample[]} samples */
+export declare function fragment(sequence: number, time: number, samples: Sample[]): Uint8Array<ArrayBuffer>;

@@ -1,7 +1,16 @@
-export class Panel {
+export type Actions = {
+    preview: () => void;
+    publish: (source: import("./source.js").Kind) => void;
+    toggleMute: () => void;
+    stop: () => void;
+    choose: (kind: "camera" | "microphone", id: string) => void;
+    face: (facing: string) => void;
+};
+export declare class Panel {
+    #private;
+    video: HTMLVideoElement;
     /** @param {HTMLElement} host @param {Actions} actions */
     constructor(host: HTMLElement, actions: Actions);
-    video: HTMLVideoElement;
     /** @param {string} text */
     say(text: string): void;
     /** Disables the buttons, and says why. @param {string} reason */
@@ -16,16 +25,4 @@ export class Panel {
     }): void;
     /** Lists the devices. Browsers name them only once the page may use one. @param {MediaDeviceInfo[]} devices */
     offer(devices: MediaDeviceInfo[]): void;
-    #private;
 }
-/**
- * What a presenter can do.
- */
-export type Actions = {
-    preview: () => void;
-    publish: (source: import("./source.js").Kind) => void;
-    toggleMute: () => void;
-    stop: () => void;
-    choose: (kind: "camera" | "microphone", id: string) => void;
-    face: (facing: string) => void;
-};

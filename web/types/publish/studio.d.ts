@@ -1,13 +1,14 @@
-export class Studio {
+export declare class Studio {
+    #private;
+    /** Is called a few times a second at least. */
+    ticked: () => void;
     /** @param {MediaStream} stream @param {HTMLVideoElement} video that shows it
      * @param {import("../broadcast.js").Broadcast} broadcast @param {(err: Error) => void} failed */
     constructor(stream: MediaStream, video: HTMLVideoElement, broadcast: import("../broadcast.js").Broadcast, failed: (err: Error) => void);
-    /** Is called a few times a second at least. */
-    ticked: () => void;
     /** Pictures that were encoded, and those that were left out. */
     get stats(): {
-        pictures: number;
-        dropped: number;
+        pictures: any;
+        dropped: any;
         sound: boolean;
     };
     /** The timestamp that a frame captured now gets, in milliseconds; null before the first frame and after the end. */
@@ -17,10 +18,9 @@ export class Studio {
     addDataTrack(listed: import("../media/records.js").ListedTrack, info: {
         timescale: number;
         priority: number;
-    }): import("../broadcast.js").TrackWriter;
+    }): any;
     /** Silence instead of sound: the track goes on. @param {boolean} muted */
     set muted(muted: boolean);
     /** Ends it, and lets go of the devices. */
     close(): void;
-    #private;
 }

@@ -1,4 +1,6 @@
-export class Tokens {
+import { Bell } from "../broadcast.js";
+import { clock as realClock } from "../chooser/clock.js";
+export declare class Tokens {
     /** The token to use now; "" = none. */
     current: string;
     /** Rings when current changes. */
@@ -10,5 +12,3 @@ export class Tokens {
      * @param {(token: string) => void} renewed is told each new token @param {typeof realClock} [clock] */
     keepFresh(api: Pick<import("../api.js").API, "refresh">, signal: AbortSignal, renewed: (token: string) => void, clock?: typeof realClock): Promise<void>;
 }
-import { Bell } from "../broadcast.js";
-import { clock as realClock } from "../chooser/clock.js";
