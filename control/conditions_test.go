@@ -94,8 +94,7 @@ func (r *reporting) wait(seconds int) {
 		for id, report := range r.services {
 			r.reportService(id, *report)
 		}
-		time.Sleep(2 * time.Second)
-		synctest.Wait()
+		synctest.Sleep(2 * time.Second)
 	}
 }
 

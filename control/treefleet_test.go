@@ -135,8 +135,7 @@ func (f *treeFleet) pass(d time.Duration) {
 	f.t.Helper()
 	for range d / watchPeriod {
 		f.report(f.instance)
-		time.Sleep(watchPeriod)
-		synctest.Wait()
+		synctest.Sleep(watchPeriod)
 	}
 }
 

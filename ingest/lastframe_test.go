@@ -28,8 +28,7 @@ func TestNoAudioWaitsForADeadEncoder(t *testing.T) {
 		audio := live.Add()
 		must(t, audio.SetG711(true, 8000, 1))
 		must(t, errors.Join(audio.WriteAudio(0, make([]byte, 160)), live.Flush())) // half a fragment
-		time.Sleep(stallTime)
-		synctest.Wait()
+		synctest.Sleep(stallTime)
 		track, err := b.up.b.Hold(moq.TrackKey{Name: "audio"})
 		must(t, err)
 		defer track.Drop()

@@ -43,8 +43,7 @@ func TestLoadMeterCountsOnlyPauses(t *testing.T) {
 		var m LoadMeter
 		ctx, stop := context.WithCancel(t.Context())
 		go func() { _ = m.Run(ctx) }()
-		time.Sleep(2 * time.Second)
-		synctest.Wait()
+		synctest.Sleep(2 * time.Second)
 		if got := m.Take(time.Now()).PausedMs; got != 0 {
 			t.Errorf("paused for %d ms while it ran", got)
 		}

@@ -59,12 +59,12 @@ func digest(broadcast, id string) string {
 
 // Split undoes Path. ok is false for any other path.
 func Split(path string) (broadcast, run string, ok bool) {
-	i := strings.LastIndexByte(path, '/')
-	run, ok = strings.CutSuffix(path[i+1:], suffix)
-	if i < 0 || !ok || !ValidRun(run) {
+	folder, last, _ := strings.CutLast(path, "/")
+	run, ok = strings.CutSuffix(last, suffix)
+	if !ok || !ValidRun(run) {
 		return "", "", false
 	}
-	if broadcast, ok = strings.CutSuffix("/"+path[:i], "/"+Segment); !ok {
+	if broadcast, ok = strings.CutSuffix("/"+folder, "/"+Segment); !ok {
 		return "", "", false
 	}
 	return strings.TrimPrefix(broadcast, "/"), run, true

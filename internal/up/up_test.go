@@ -190,8 +190,7 @@ func TestTokenRenewsWithoutTheAPI(t *testing.T) {
 		go func() { _ = m.renewToken(t.Context(), key) }()
 		file := token.ScopeFile{Members: map[string]*token.Key{"k": key}}
 		for range 24 {
-			time.Sleep(19 * time.Minute)
-			synctest.Wait()
+			synctest.Sleep(19 * time.Minute)
 			signed, _ := m.folder.Read(state.ClusterToken)
 			for _, skew := range []time.Duration{-clockSkew, clockSkew + 11*time.Minute} {
 				_, err := file.VerifyMember(time.Now().Add(skew), signed)

@@ -34,8 +34,7 @@ func (l *memoryLog) WriteOpen(open []sessionlog.Record) error {
 
 // after lets time pass, and returns what has been written.
 func (l *memoryLog) after(d time.Duration) (ended, open []sessionlog.Record) {
-	time.Sleep(d)
-	synctest.Wait()
+	synctest.Sleep(d)
 	l.mu.Lock()
 	defer l.mu.Unlock()
 	return l.ended, l.open

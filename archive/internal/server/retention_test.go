@@ -95,8 +95,7 @@ func TestStartAppliesLimitsOnce(t *testing.T) {
 		if hidden.Load() != -1 {
 			t.Error("a second pass follows at once")
 		}
-		time.Sleep(time.Second)
-		synctest.Wait()
+		synctest.Sleep(time.Second)
 		if hidden.Load() == -1 {
 			t.Error("no pass removes the files of what the start has deleted")
 		}

@@ -45,8 +45,7 @@ func TestArchiveAsAuthor(t *testing.T) {
 		e.close()
 		live := seen()
 		complete(w, e, live)
-		time.Sleep(time.Second)
-		synctest.Wait()
+		synctest.Sleep(time.Second)
 		if p := w.playlist(a, w.videoURL(a, "cam/.rewind")); p.Type != "VOD" {
 			t.Errorf("a recording of the type %q", p.Type)
 		}

@@ -153,8 +153,7 @@ func TestEvents(t *testing.T) {
 					time.Sleep(wait)
 					late := w.server()
 					w.playlist(late, video)
-					time.Sleep(time.Second)
-					synctest.Wait()
+					synctest.Sleep(time.Second)
 					w.expect("a new server", fmt.Sprint(w.tags(late, video)), fmt.Sprint(w.tags(s, video)))
 				}
 				const want = "short@3.3-3.3 long@4.1-44.1 api@9-9 OUTIN@13.7-28.2"
@@ -204,8 +203,7 @@ func TestEventsAcrossATakeover(t *testing.T) {
 		time.Sleep(4 * time.Second)
 		late := w.server()
 		w.playlist(late, video)
-		time.Sleep(time.Second)
-		synctest.Wait()
+		synctest.Sleep(time.Second)
 		w.expect("a new server", fmt.Sprint(w.tags(late, video)), fmt.Sprint(w.tags(s, video)))
 		const want = "before@4-4 OUTIN@5-14 after@11-11 ahead@16-16"
 		w.expectRanges("live", live(), began, want)

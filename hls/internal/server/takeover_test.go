@@ -151,8 +151,7 @@ func takeTurns(w *world, r *rand.Rand) {
 	live, growing := w.programme(alternate(w.T, s, w.server(shared)), index), w.programme(getter(s), rewind)
 	held, want := w.videoURL(s, "cam"), []stretch{{mark: 'a'}}
 	for turn := 1; turn <= 3; turn++ {
-		time.Sleep(ms(100 + 100*r.IntN(40)))
-		synctest.Wait()
+		synctest.Sleep(ms(100 + 100*r.IntN(40)))
 		frame := int(time.Since(both[0].began) / ms(100))
 		want[turn-1].to = frame
 		want = append(want, stretch{both[turn%2].mark, frame - frame%20, 299})

@@ -46,8 +46,7 @@ func TestTimelineOutlastsItsRuns(t *testing.T) {
 				stop()
 				must(0, os.RemoveAll(filepath.Join(dir, "cam", run)))
 				stop = w.archive(dir)
-				time.Sleep(time.Second)
-				synctest.Wait()
+				synctest.Sleep(time.Second)
 			}
 			runs := []string{show('a'), show('b')}
 			link := "/cam/.rewind/~" + w.timelineOf(s, runs[0]).ID + "/index.m3u8"

@@ -38,8 +38,7 @@ func TestLane(t *testing.T) {
 			send()
 			time.Sleep(200 * ms)
 			send()
-			time.Sleep(time.Second)
-			synctest.Wait()
+			synctest.Sleep(time.Second)
 			if !slices.Equal(got, tc.want) {
 				t.Errorf("%s: delivered at %v ms, want %v", name, got, tc.want)
 			}

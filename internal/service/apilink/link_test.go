@@ -108,8 +108,7 @@ func (r *rig) start() (l *Link, stop func()) {
 // next answers the next poll.
 func (r *rig) next(answer string) {
 	r.with(func() { r.answer = answer })
-	time.Sleep(defaultPeriod)
-	synctest.Wait()
+	synctest.Sleep(defaultPeriod)
 }
 
 func (r *rig) expectScopeFile(want string) {

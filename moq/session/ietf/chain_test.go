@@ -42,8 +42,7 @@ var (
 // pass lets simulated time pass.
 func pass(d time.Duration) {
 	passes.Add(1)
-	time.Sleep(d)
-	synctest.Wait()
+	synctest.Sleep(d)
 }
 
 // newChain starts a relay, and one more for each link's ALPN.

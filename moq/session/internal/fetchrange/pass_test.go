@@ -110,13 +110,11 @@ func TestHeldRequestIsSuspendedAndResumed(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		a := &archive{t: t, objects: 100, size: pieceBytes}
 		v := stall(t, a.broadcast(), 0)
-		time.Sleep(10*time.Second - time.Millisecond)
-		synctest.Wait()
+		synctest.Sleep(10*time.Second - time.Millisecond)
 		if a.open.Load() != 1 || !a.window.held.Load() {
 			t.Error("the request is not held back for 10 s")
 		}
-		time.Sleep(time.Millisecond)
-		synctest.Wait()
+		synctest.Sleep(time.Millisecond)
 		if a.open.Load() != 0 || a.window.held.Load() {
 			t.Error("the request is still held back after 10 s")
 		}
