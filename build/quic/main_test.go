@@ -34,7 +34,7 @@ func TestCopyTakesAController(t *testing.T) {
 	if err != nil {
 		t.Fatal(err)
 	}
-	mod := fmt.Sprintf("module program\n\ngo 1.26.0\n\nrequire %s %s\n\nreplace %[1]s => ../quic-go\n", module, version)
+	mod := fmt.Sprintf("module program\n\ngo 1.27.0\n\nrequire %s %s\n\nreplace %[1]s => ../quic-go\n", module, version)
 	for name, data := range map[string][]byte{"main.go": program, "go.sum": sums, "go.mod": []byte(mod)} {
 		if err := os.MkdirAll(filepath.Join(dir, "program"), 0o755); err != nil {
 			t.Fatal(err)

@@ -25,7 +25,7 @@ func TestInAnotherModule(t *testing.T) {
 	app := filepath.Join(top, "app")
 	work := filepath.Join(app, ".quic", "go.work")
 	write(t, filepath.Join(app, "main.go"), golden.Read(t, "testdata/importer/main.go"))
-	write(t, filepath.Join(app, "go.mod"), "module example.com/app\n\ngo 1.26.0\n\ngodebug panicnil=1\n\nrequire "+library+" v0.99.0\n")
+	write(t, filepath.Join(app, "go.mod"), "module example.com/app\n\ngo 1.27.0\n\ngodebug panicnil=1\n\nrequire "+library+" v0.99.0\n")
 	t.Chdir(app)
 	// step runs the go command with a GOWORK. It has to succeed or fail as ok says, and to print want.
 	step := func(what, gowork string, ok bool, want string, args ...string) {
@@ -55,9 +55,9 @@ func TestInAnotherModule(t *testing.T) {
 		t.Fatal(err)
 	}
 
-	const own = "go 1.26.0\n\ngodebug panicnil=1\n\nuse ./app\nuse ./used\n\nreplace example.com/replaced => ./replaced\n"
+	const own = "go 1.27.0\n\ngodebug panicnil=1\n\nuse ./app\nuse ./used\n\nreplace example.com/replaced => ./replaced\n"
 	write(t, filepath.Join(top, "go.work"), own)
-	write(t, filepath.Join(top, "used/go.mod"), "module example.com/used\n\ngo 1.26.0\n\nrequire example.com/replaced v1.0.0\n")
+	write(t, filepath.Join(top, "used/go.mod"), "module example.com/used\n\ngo 1.27.0\n\nrequire example.com/replaced v1.0.0\n")
 	write(t, filepath.Join(top, "used/used.go"), "package used\n\nimport _ \"example.com/replaced\"\n")
 	write(t, filepath.Join(top, "replaced/go.mod"), "module example.com/replaced\n")
 	write(t, filepath.Join(top, "replaced/replaced.go"), "package replaced\n")
