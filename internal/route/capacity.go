@@ -205,7 +205,7 @@ func (t *Table) balance(changes []Change, k *link, percent uint64, at instant) [
 	if !k.within(percent, b.excess) {
 		k.shed()
 	}
-	for _, e := range names {
+	for _, e := range k.presentFirst(names) {
 		if r := e.from(k.peer); r != nil && e.mayReserve(r, at) {
 			e.admit(k)
 			e.reserved = at.add(reactionTime)
@@ -221,6 +221,19 @@ func (t *Table) balance(changes []Change, k *link, percent uint64, at instant) [
 		changes = append(changes, t.reviewAll(idle, at)...)
 	}
 	return changes
+}
+
+// presentFirst orders names for admission. Those on the link take its room whether they are admitted or not.
+func (l *link) presentFirst(names []*entry) []*entry {
+	var present, others []*entry
+	for _, e := range names {
+		if e.pulledOver(l) {
+			present = append(present, e)
+		} else {
+			others = append(others, e)
+		}
+	}
+	return append(present, others...)
 }
 
 // findOverflow notes the names that have not left the link although they were refused.
