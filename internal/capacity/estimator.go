@@ -227,7 +227,7 @@ func (e *Estimator) takeMeasuring(now time.Time, found evidence, strained bool) 
 		e.enter(measuring, now, max(e.until.Sub(now), e.stretched(measureTime)), found)
 	case now.Before(e.until) || !found.lagging || !found.slow:
 	case !strained && (!found.foreign || now.Sub(e.began) < e.stretched(drainTime)): // the bottleneck is for a relay upstream to deal with
-	case e.window.rate(now) >= percent(found.load, catchUpAbove):
+	case delivered >= percent(found.load, catchUpAbove):
 		e.enter(measuring, now, e.stretched(measureTime), found)
 	case fallingBehind: // a longer path delays frames too, but only once
 		e.failures++

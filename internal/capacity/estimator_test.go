@@ -137,6 +137,18 @@ func TestIdleLinkGetsTimeToSpeedUp(t *testing.T) {
 	}
 }
 
+// TestDataThatWaitsIsDelivered: the link carries more than its flows need, but most of that waits for packets that were lost.
+func TestDataThatWaitsIsDelivered(t *testing.T) {
+	var e Estimator
+	for since := time.Duration(0); since < time.Second; since += tick {
+		s := lagging(4, Flow{Rate: flowRate, Delay: 200*time.Millisecond + since/2, New: true}, 6*flowRate)
+		s.Bits /= 3
+		if e.Take(time.Unix(1e9, 0).Add(since), s); e.Capacity() > 0 {
+			t.Fatalf("a capacity of %d after %v, on a link that is not too narrow", e.Capacity(), since)
+		}
+	}
+}
+
 // TestRepairedLossIsNoDelivery: flows get at once what has waited for a lost packet, although it crossed the link earlier.
 func TestRepairedLossIsNoDelivery(t *testing.T) {
 	const width = 6 * flowRate

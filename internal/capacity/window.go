@@ -21,10 +21,7 @@ func (w window) received() uint64 {
 	return min(w.bits, percent(w.wireBits, 100+tolerance))
 }
 
-// rate returns what the flows have received, in bit/s.
-func (w window) rate(now time.Time) uint64 { return w.perSecond(w.received(), now) }
-
-// usable returns what the flows could have received. That is more while the link carries what was queued for
+// usable returns what the flows could have received, in bit/s. That is more while the link carries what was queued for
 // broadcasts that have left, or data waits for a lost packet.
 func (w window) usable(now time.Time) uint64 {
 	return w.perSecond(max(w.received(), percent(w.wireBits, leastPayload)), now)
