@@ -69,10 +69,16 @@ func (d *dossier) add(parts []evidence.Series) {
 }
 
 // all returns the series of a path or a subject.
-func (d *dossier) all(name string) []evidence.Series {
+func (d *dossier) all(name string) (found []evidence.Series) {
 	d.mu.Lock()
 	defer d.mu.Unlock()
-	return slices.DeleteFunc(slices.Clone(d.series), func(s evidence.Series) bool { return s.Path != name && s.Subject != name })
+	for _, s := range d.series {
+		if s.Path == name || s.Subject == name {
+			s.Samples = slices.Clone(s.Samples) // add changes the last one
+			found = append(found, s)
+		}
+	}
+	return found
 }
 
 func (d *dossier) one(t *testing.T, name string) (evidence.Series, evidence.Sample) {
