@@ -298,13 +298,22 @@ func TestMustSearchImmutableProperties(t *testing.T) {
 	})
 }
 
+// expectNoObject checks that the viewer got nothing of group 0 but perhaps its header, which the relay can forward before it has read
+// the first object.
+func (r *scriptedRelay) expectNoObject() {
+	r.t.Helper()
+	if got := r.viewer.content(); len(got) > 0 && !slices.Equal(got, []string{"0:"}) {
+		r.t.Errorf("got %q, want no object", got)
+	}
+}
+
 func TestMustNotForwardInvalidObjects(t *testing.T) {
 	eachScriptedRelay(t, func(_ *testing.T, r *scriptedRelay) {
 		r.watch()
 		b := moqt.SubgroupHeader{Alias: scriptedAlias, Properties: true, FirstObject: true}.Append(nil, r.v)
 		cutShort := []byte{0x79, 5, 'x'}
 		r.publisher.uni(append(moqt.Object{Size: 1, Properties: cutShort}.Append(b, r.v, true), 'a'))
-		r.viewer.expectContent()
+		r.expectNoObject()
 	})
 }
 
@@ -328,7 +337,7 @@ func TestMustEndTracksWithForbiddenProperties(t *testing.T) {
 		b := moqt.SubgroupHeader{Alias: scriptedAlias, Properties: true, FirstObject: true}.Append(nil, r.v)
 		mandatory := moqt.Properties{{ID: 0x4000}}.Append(nil, r.v)
 		r.publisher.uni(append(moqt.Object{Size: 1, Properties: mandatory}.Append(b, r.v, true), 'a'))
-		r.viewer.expectContent()
+		r.expectNoObject()
 		if done := answerAs[moqt.PublishDone](r.viewer); done.Status != moqt.DoneMalformedTrack {
 			t.Errorf("it ends with %v", done.Status)
 		}
