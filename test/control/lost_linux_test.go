@@ -3,6 +3,8 @@
 package control
 
 import (
+	"context"
+	"net"
 	"net/http"
 	"testing"
 
@@ -42,8 +44,7 @@ func TestOnlyHostCutOff(t *testing.T) {
 	link := testnet.Join(t, a, center, 0)
 	p := newPair(t, center.Listen(t))
 	p.hosts[0], p.addrs[0] = a, a.Addr
-	p.agents.client = &http.Client{Transport: &http.Transport{DialContext: center.Dial}}
-	t.Cleanup(p.agents.client.CloseIdleConnections)
+	p.agents.client = agentClient(t, center)
 	p.prepare("api.db")
 	p.start(0)
 	p.awaits(p.both[0], 5, "up")
@@ -71,9 +72,23 @@ func cutOff(t *testing.T) (*pair, *testnet.Link) {
 	testnet.Join(t, b, center, 0)
 	p := newPair(t, center.Listen(t))
 	p.hosts, p.addrs = [2]host{a, b}, [2]string{a.Addr, b.Addr}
-	p.agents.client = &http.Client{Transport: &http.Transport{DialContext: center.Dial}}
-	t.Cleanup(p.agents.client.CloseIdleConnections)
+	p.agents.client = agentClient(t, center)
 	direct := testpostgres.StartOn(t, center).Database()
 	p.open(testpostgres.At(center.Addr, direct), direct)
 	return p, link
+}
+
+// agentClient returns a client on a host that discards what it has given up. The kernel would otherwise deliver those beats seconds after
+// a link is mended, and instances would not hear from an agent for the last time together.
+func agentClient(t *testing.T, on *testnet.Host) *http.Client {
+	dial := func(ctx context.Context, network, addr string) (net.Conn, error) {
+		conn, err := on.Dial(ctx, network, addr)
+		if err != nil {
+			return nil, err
+		}
+		return conn, conn.(*net.TCPConn).SetLinger(0)
+	}
+	client := &http.Client{Transport: &http.Transport{DialContext: dial}}
+	t.Cleanup(client.CloseIdleConnections)
+	return client
 }
