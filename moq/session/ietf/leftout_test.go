@@ -105,9 +105,7 @@ func TestViewerLearnsOfObjectsOverALimit(t *testing.T) {
 		viewer.expectResets(0)
 		p.tell(moqt.PublishDone{Status: moqt.DoneTrackEnded, Streams: moqt.Some(p.opened)})
 		pass(time.Second)
-		if got, want := answerAs[moqt.PublishDone](viewer.speaker).Streams.V, len(viewer.subgroups()); got != uint64(want) {
-			t.Errorf("PUBLISH_DONE counts %d streams, want %d", got, want)
-		}
+		viewer.expectStreamCount()
 	})
 }
 
@@ -201,5 +199,19 @@ func TestDatagramsThatOvertakeTheAnswer(t *testing.T) {
 			}
 			sameObjects(t, "the viewer", viewer.objects(), sent)
 		})
+	}
+}
+
+// expectStreamCount checks that PUBLISH_DONE counts every stream that was opened, also one whose reset has overtaken its header.
+func (r *receiver) expectStreamCount() {
+	r.t.Helper()
+	want := len(r.subgroups())
+	for _, stream := range r.unis {
+		if stream.over.Load() && len(stream.said.Bytes()) == 0 {
+			want++
+		}
+	}
+	if got := answerAs[moqt.PublishDone](r.speaker).Streams.V; got != uint64(want) {
+		r.t.Errorf("PUBLISH_DONE counts %d streams, want %d", got, want)
 	}
 }

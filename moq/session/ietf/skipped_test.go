@@ -126,8 +126,6 @@ func TestViewerLearnsOfAbortedGroupsOfMoqLite(t *testing.T) {
 		w.Finish()
 		pass(10 * time.Second)
 		viewer.expectResets(1, 2)
-		if got, want := answerAs[moqt.PublishDone](viewer.speaker).Streams.V, len(viewer.subgroups()); got != uint64(want) {
-			t.Errorf("PUBLISH_DONE counts %d streams, want %d", got, want)
-		}
+		viewer.expectStreamCount()
 	})
 }
