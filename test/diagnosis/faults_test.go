@@ -108,7 +108,7 @@ func playCase(t *testing.T, p plan, film string) outcome {
 	r, v := start(t, p, film)
 	time.Sleep(p.warmUp)
 	r.inject(t, v)
-	awaitPlayback(t, v)
+	r.awaitPlayback(t, v)
 	v.leave()
 	seen := v.screen.read()
 	r.endShow(t)
@@ -132,14 +132,15 @@ func playCase(t *testing.T, p plan, film string) outcome {
 func start(t *testing.T, p plan, film string) (*route, *viewer) {
 	r := startRoute(t, p, film)
 	v := startViewer(t, r)
-	awaitPlayback(t, v)
+	r.awaitPlayback(t, v)
 	return r, v
 }
 
 // awaitPlayback waits until the screen has shown some seconds without a freeze.
-func awaitPlayback(t *testing.T, v *viewer) {
+func (r *route) awaitPlayback(t *testing.T, v *viewer) {
 	since := v.screen.read()
 	testproc.Eventually(t, "the viewer plays", func() error {
+		r.reconnect(t)
 		now := v.screen.read()
 		if now.allFrozen() != since.allFrozen() {
 			since = now

@@ -55,6 +55,13 @@ func (r *route) spoilNetwork(t *testing.T, index int) {
 	r.networks[index].Reshape(r.plan.networks[index])
 }
 
+// reconnect starts the encoder again if a fault of its uplink has ended it, as OBS would. SRT gives up after 5 s of silence.
+func (r *route) reconnect(t *testing.T) {
+	if r.plan.fault.place == apitypes.PlaceUplink && r.encoder.Stays(time.Millisecond) != nil {
+		r.startEncoder(t)
+	}
+}
+
 func (r *route) spoilEncoder(t *testing.T) {
 	if r.plan.fault.kind != "crash" {
 		r.starve(t, r.encoder.PID())
