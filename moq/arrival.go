@@ -151,6 +151,7 @@ type arrivalGauge struct {
 	last   time.Time // of the last measurement
 
 	stalling bool // the last measurement of the main track has found a stall
+	finished bool // the last measurement has found a media track complete
 
 	serving upstream    // the current route
 	flowing upstream    // the route at the time when the main track last got further, which is where a stall has begun
@@ -179,6 +180,9 @@ func (g *arrivalGauge) measure(now time.Time) bool {
 	// A route that ends without a stall has ended with its broadcast.
 	if g.sample.Switch == "" && g.sample.To != 0 && g.serving.from != g.link.from && (g.serving.from != nil || g.stalling) {
 		g.sample.Switch = g.causeOfSwitch()
+	}
+	if g.sample.Switch == "" && g.sample.Upstream == evidence.Publisher && g.finished && !ok {
+		g.sample.Switch = evidence.Finished
 	}
 	if (!ok || main.advanced) && g.serving.from != nil {
 		g.flowing = g.serving

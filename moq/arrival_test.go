@@ -118,7 +118,8 @@ func TestArrivalOfAHealthyBroadcast(t *testing.T) {
 		audio.Finish()
 		a.from.Withdraw(a.now, "cam")
 		a.pass(2*time.Second, nil)
-		if got := a.take(); got.Sample.Troubled() || got.ID != first.ID {
+		got := a.take()
+		if finished := got.Sample.Switch == evidence.Finished; got.Sample.Troubled() || got.ID != first.ID || finished != (upstream == evidence.Publisher) {
 			t.Errorf("at the end: %+v", got)
 		}
 		a.pass(5*time.Second, nil)

@@ -1,7 +1,6 @@
 package moq
 
 import (
-	"maps"
 	"time"
 
 	"github.com/moqmesh/moqmesh/internal/evidence"
@@ -67,7 +66,15 @@ func (g *arrivalGauge) measureTracks(now time.Time) (main trackProgress, ok bool
 		}
 		t.mu.Unlock()
 	}
-	maps.DeleteFunc(g.tracks, func(_ *Track, track *trackGauge) bool { return !track.seen.Equal(now) })
+	g.finished = false
+	for t, track := range g.tracks {
+		if !track.seen.Equal(now) {
+			t.mu.Lock()
+			g.finished = g.finished || track.media && t.ended && t.err == nil
+			t.mu.Unlock()
+			delete(g.tracks, t)
+		}
+	}
 	return main, ok
 }
 

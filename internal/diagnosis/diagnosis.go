@@ -62,7 +62,7 @@ type Path struct {
 	all        []*evidence.Series
 	byObserver map[evidence.Observer][]*evidence.Series
 	byHop      map[string][]*evidence.Series // those of relays
-	// interruptions are also in the series of their ingests, as stalls.
+	// interruptions are also in the series of their entries, as stalls.
 	interruptions []interruption
 }
 
@@ -83,7 +83,7 @@ func NewPath(now time.Time, stream []evidence.Series) *Path {
 	}
 	p.interruptions = findInterruptions(now, p.byObserver[evidence.Ingest], p.byObserver[evidence.Relay])
 	for _, i := range p.interruptions {
-		i.ingest.Samples = slices.Concat(i.ingest.Samples, i.samples())
+		i.entry.Samples = slices.Concat(i.entry.Samples, i.samples())
 	}
 	return p
 }

@@ -186,6 +186,7 @@ var cases = []struct {
 	{"the same after the show of a publisher without an ingest", func(s *scene) {
 		s.ingest.Samples = nil
 		end(s.origin, s.edge, s.watchHLS())
+		s.origin.Samples[faulty-1].Switch = evidence.Finished
 		s.player.Samples[faulty+1].StalledMs = 5000
 	}, "good", "good"},
 	{"an HLS player whose server has left a show that goes on", func(s *scene) {
@@ -202,6 +203,15 @@ var cases = []struct {
 	}, "encoder ingest-7", "encoder ingest-7"},
 	{"an encoder that closes its connection, and begins another show later", func(s *scene) { s.interrupt(evidence.Closed, 13) }, "good", "good"},
 	{"a show that ends properly, and another", func(s *scene) { s.interrupt("", 1) }, "good", "good"},
+	{"a publisher without an ingest that begins again at once", func(s *scene) {
+		s.restartPublisher(1)
+		freeze(s.player)
+	}, "encoder origin-7", "encoder origin-7"},
+	{"the same with another show half a minute later", func(s *scene) { s.restartPublisher(6) }, "good", "good"},
+	{"a show that ends properly at an ingest, and so at its relay", func(s *scene) {
+		s.interrupt("", 1)
+		s.origin.Samples[faulty-1].Switch = evidence.Finished
+	}, "good", "good"},
 	{"an ingest that is restarted", func(s *scene) {
 		s.interrupt(evidence.Stopped, 2)
 		freeze(s.player)

@@ -14,19 +14,34 @@ import (
 // maxInterruptionMs is the longest time off the air that counts against a show. What begins later is another show.
 var maxInterruptionMs = Margin.Milliseconds()
 
-// interruption is a time in which a show was off the air, although its encoder had not ended it.
+// maxRestartMs is the same for a publisher without an ingest. A program such as "moqmesh publish" ends its media in order even
+// if its encoder has crashed, so only a quick return shows that the show was not over.
+const maxRestartMs = 15_000
+
+// interruption is a time in which a show was off the air, although it was not over.
 type interruption struct {
-	ingest *evidence.Series // the last one before it
+	entry *evidence.Series // the last one before it: of an ingest, or of a publisher's relay
 	span
 }
 
-// findInterruptions returns the times after an ingest was stopped, or an encoder closed its connection and then returned. An encoder
-// that closes its connection for good has ended its show.
+// breaksOff reports whether the end of an entry's series has interrupted its show. gapMs is the time until the next series, or
+// negative if there is none. An encoder that closes its connection for good has ended its show.
+func breaksOff(entry *evidence.Series, gapMs int64) bool {
+	switch why := finalSample(entry).Switch; {
+	case !entry.Ended:
+		return false
+	case entry.Observer == evidence.Relay:
+		return why == evidence.Finished && gapMs >= 0 && gapMs <= maxRestartMs
+	default:
+		return why == evidence.Stopped || why == evidence.Closed && gapMs >= 0 && gapMs <= maxInterruptionMs
+	}
+}
+
+// findInterruptions returns the times after the series of ingests and of publishers' relays broke off.
 func findInterruptions(now time.Time, ingests, relays []*evidence.Series) (found []interruption) {
-	note := func(last *evidence.Series, untilMs int64, resumed bool) {
+	note := func(last *evidence.Series, untilMs, gapMs int64) {
 		final := finalSample(last)
-		returned := resumed && untilMs-final.To <= maxInterruptionMs
-		if !last.Ended || final.Switch != evidence.Stopped && (final.Switch != evidence.Closed || !returned) {
+		if !breaksOff(last, gapMs) {
 			return
 		}
 		offAir := span{final.To, min(untilMs, final.To+maxInterruptionMs)}
@@ -34,19 +49,25 @@ func findInterruptions(now time.Time, ingests, relays []*evidence.Series) (found
 			found = append(found, interruption{last, offAir})
 		}
 	}
+	entries := slices.Clone(ingests)
+	for _, s := range relays {
+		if fromPublisher(s) && !measured(ingests, span{s.Samples[0].From, finalSample(s).To}) {
+			entries = append(entries, s)
+		}
+	}
 	byStart := func(a, b *evidence.Series) int { return cmp.Compare(a.Samples[0].From, b.Samples[0].From) }
 	latest := make(map[string]*evidence.Series) // by path, the series that reaches furthest
-	for _, s := range slices.SortedStableFunc(slices.Values(ingests), byStart) {
+	for _, s := range slices.SortedStableFunc(slices.Values(entries), byStart) {
 		before := latest[s.Path]
 		if before != nil {
-			note(before, s.Samples[0].From, true)
+			note(before, s.Samples[0].From, s.Samples[0].From-finalSample(before).To)
 		}
 		if before == nil || finalSample(s).To > finalSample(before).To {
 			latest[s.Path] = s
 		}
 	}
 	for _, path := range slices.Sorted(maps.Keys(latest)) {
-		note(latest[path], now.Add(-streamSettle).UnixMilli(), false) // the next series may be on its way
+		note(latest[path], now.Add(-streamSettle).UnixMilli(), -1) // the next series may be on its way
 	}
 	return found
 }
@@ -65,11 +86,16 @@ func untilRelayed(offAir span, relays []*evidence.Series) span {
 	return offAir
 }
 
-// samples returns what the ingest would have measured during an interruption: a stall, once the buffer has run out.
+// samples returns what the entry would have measured during an interruption: a stall, once the buffer has run out.
 func (i interruption) samples() (all []evidence.Sample) {
 	count := (i.length()-1)/evidence.Interval.Milliseconds() + 1
+	final := finalSample(i.entry)
+	why := final.Switch
+	if why == evidence.Finished {
+		why = evidence.Closed
+	}
 	for n := range count {
-		sample := evidence.Sample{From: i.from + n*i.length()/count, To: i.from + (n+1)*i.length()/count, Switch: finalSample(i.ingest).Switch}
+		sample := evidence.Sample{From: i.from + n*i.length()/count, To: i.from + (n+1)*i.length()/count, Upstream: final.Upstream, Switch: why}
 		sample.StalledMs = spanOf(sample).overlap(span{i.from + evidence.JitterBuffer.Milliseconds(), i.to})
 		all = append(all, sample)
 	}
@@ -82,20 +108,20 @@ func (v viewer) interruptionFaults(in span) (found []fault) {
 	for _, i := range v.path.interruptions {
 		justBefore := span{i.from - slackMs, i.from}
 		if i.overlap(in) > 0 && measured(v.witnesses(), justBefore) {
-			found = append(found, v.path.faultsAt(v.now, i.ingest, span{max(i.from, in.from), min(i.to, in.to)})...)
+			found = append(found, v.path.faultsAt(v.now, i.entry, span{max(i.from, in.from), min(i.to, in.to)})...)
 		}
 	}
 	return v.unreported(found)
 }
 
-// interrupted returns the ingests whose shows were off the air in a span. Relays and HLS servers may have no series then.
-func (p *Path) interrupted(in span) (ingests []*evidence.Series) {
+// interrupted returns the entries whose shows were off the air in a span. Relays and HLS servers may have no series then.
+func (p *Path) interrupted(in span) (entries []*evidence.Series) {
 	for _, i := range p.interruptions {
 		if i.overlap(in) > 0 {
-			ingests = append(ingests, i.ingest)
+			entries = append(entries, i.entry)
 		}
 	}
-	return ingests
+	return entries
 }
 
 // justOver reports whether a span lies shortly after the proper end of a show.
@@ -106,7 +132,7 @@ func (p *Path) justOver(in span) bool {
 		if len(during(s, recently)) == 0 {
 			continue
 		}
-		if final := finalSample(s); !s.Ended || final.Switch != "" || final.To > in.from+slackMs {
+		if final := finalSample(s); !s.Ended || final.Switched() || final.To > in.from+slackMs {
 			return false
 		}
 		ended = true

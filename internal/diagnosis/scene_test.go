@@ -117,6 +117,13 @@ func (s *scene) interrupt(why string, pause int) {
 	s.ingest.Samples[faulty-1].Switch = why
 }
 
+// restartPublisher has a publisher without an ingest end its media, and begin again after some intervals.
+func (s *scene) restartPublisher(pause int) {
+	s.interrupt("", pause)
+	s.ingest.Samples, s.others[0].Samples = nil, nil
+	s.origin.Samples[faulty-1].Switch = evidence.Finished
+}
+
 // watchHLS has the viewer watch in an HLS player, and returns the series of the HLS server.
 func (s *scene) watchHLS() *evidence.Series {
 	s.session.Samples, s.player.Transport = nil, "hls"

@@ -83,9 +83,12 @@ func (p *Path) entries(in span) []*evidence.Series {
 	if ingests := p.byObserver[evidence.Ingest]; measured(ingests, in) {
 		return ingests
 	}
-	return slices.DeleteFunc(slices.Clone(p.byObserver[evidence.Relay]), func(s *evidence.Series) bool {
-		return s.Samples[0].Upstream != evidence.Publisher || s.Samples[0].Transcoded
-	})
+	return slices.DeleteFunc(slices.Clone(p.byObserver[evidence.Relay]), func(s *evidence.Series) bool { return !fromPublisher(s) })
+}
+
+// fromPublisher reports whether a relay's series is about the source, as it came from a client.
+func fromPublisher(s *evidence.Series) bool {
+	return s.Samples[0].Upstream == evidence.Publisher && !s.Samples[0].Transcoded
 }
 
 // matching returns those series that are about a broadcast, or about its transcoded renditions.
@@ -132,7 +135,7 @@ func blameSource(at stall) cause {
 		c.reason = poorUplink
 	case own.OutOfCPU():
 		c.reason = overloaded
-	case own.Switch == evidence.Closed:
+	case own.Switch == evidence.Closed, own.Switch == evidence.Finished:
 		c.reason = lateEncoder
 	case at.series.SeesNetwork && own.Switch != evidence.Lost && heardAfter(samples, at.sample()):
 		c.reason = lateEncoder

@@ -176,7 +176,7 @@ func (w wording) measurements(s *evidence.Series) []string {
 	add(found.WaitedMs > 0, "the connection %s held data up for %s", direction, duration(found.WaitedMs))
 	add(found.DroppedGroups == 1, "%s dropped a group of frames that was too late", name)
 	add(found.DroppedGroups > 1, "%s dropped %d groups of frames that were too late", name, found.DroppedGroups)
-	add(found.Switch != "", "%s", switchText(s, found.Switch, name))
+	add(found.Switched(), "%s", switchText(s, found.Switch, name))
 	add(found.PausedMs > 0, "%s did not get to run for %s", name, duration(found.PausedMs))
 	add(found.OutOfCPU() && w.q.Operator, "%s used %.0f %% of its CPU", name, 100*found.Busy)
 	add(found.OutOfBandwidth() && w.q.Operator, "%.0f %% of its viewers' networks had trouble at once", 100*found.Congested)
@@ -186,10 +186,10 @@ func (w wording) measurements(s *evidence.Series) []string {
 
 func switchText(s *evidence.Series, why, name string) string {
 	switch {
-	case s.Observer != evidence.Ingest:
-		return fmt.Sprintf("%s left its route (%s)", name, why)
 	case why == evidence.Closed:
 		return "the encoder closed its connection"
+	case s.Observer != evidence.Ingest:
+		return fmt.Sprintf("%s left its route (%s)", name, why)
 	case why == evidence.Stopped:
 		return name + " disconnected the encoder when it shut down"
 	}

@@ -17,6 +17,9 @@ const (
 	Lost   = "lost"   // by a timeout
 )
 
+// Finished is the [Sample.Switch] of a relay whose publisher has ended its media in order. That alone is no trouble.
+const Finished = "finished"
+
 // Stopped is the [Sample.Switch] of an ingest that has shut down while its encoder was sending.
 const Stopped = "stopped"
 
@@ -40,7 +43,7 @@ type Sample struct {
 	// Upstream is the [Series.Hop] of the relay that the broadcast came from at the start of the sample, or [Publisher]. If a
 	// stall has outlasted that route, it is the one on which the stall began. "" = unknown.
 	Upstream string `json:"upstream,omitempty"`
-	// Switch is why the broadcast left that route, as a route.Cause, or [Closed], [Lost] or [Stopped]; "" = it did not.
+	// Switch is why the broadcast left that route, as a route.Cause, or [Closed], [Lost], [Finished] or [Stopped]; "" = it did not.
 	Switch string `json:"switch,omitempty"`
 
 	Network `json:"network,omitzero"`
@@ -141,9 +144,12 @@ func (s Sample) Stuttering() bool {
 	return s.DroppedFrames*1000 >= droppedFramesLimit*max(s.LengthMs(), Interval.Milliseconds())
 }
 
+// Switched reports whether the broadcast has left its route before its end.
+func (s Sample) Switched() bool { return s.Switch != "" && s.Switch != Finished }
+
 // Troubled reports whether the sample shows anything that a diagnosis may need the exact time of.
 func (s Sample) Troubled() bool {
-	return s.StalledMs > 0 || s.DroppedGroups > 0 || s.Switch != "" || s.Error != "" || s.Impaired() || s.Overloaded() || s.Stuttering()
+	return s.StalledMs > 0 || s.DroppedGroups > 0 || s.Switched() || s.Error != "" || s.Impaired() || s.Overloaded() || s.Stuttering()
 }
 
 // Merge returns the sum of two samples. The route is that of s.

@@ -44,9 +44,9 @@ const (
 const proof = 200
 
 // The long form is the proof: the right place in 95 % of the faults that the viewer noticed, and a wrong one in at most 2 %.
-// The rule was developed with seeds below 1,000, of which the short form has one for each place.
+// The rule was developed with seeds below 101,000, of which the short form has one for each place.
 func TestFaults(t *testing.T) {
-	count := play(t, seeds(t, []uint64{17, 21, 22, 23, 25, 26, 27}, 100_000, 230), false)
+	count := play(t, seeds(t, []uint64{17, 21, 22, 23, 25, 26, 27}, 300_000, 230), false)
 	noticed := count[right] + count[wrong] + count[undecided]
 	if 100*count[right] < 95*noticed || 100*count[wrong] > 2*noticed || testtool.Long && noticed < proof {
 		t.Errorf("of %d faults, %d were placed rightly and %d wrongly", noticed, count[right], count[wrong])
