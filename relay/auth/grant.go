@@ -48,7 +48,15 @@ func (g Grant) MayPublish(path string) bool {
 // stream does not reach the streams below it. Transcoded renditions, thumbnails and the API's events count as their source.
 func (g Grant) MaySubscribe(path string) bool {
 	path, _ = sidepath.Source(path)
-	return g.covers(g.Subscribe, path)
+	return g.covers(g.Subscribe, path) || replay.Within(path) && g.covers(g.withPublicRecordings(), path)
+}
+
+// withPublicRecordings returns the patterns for reading under the scope file in force, which may be newer than the grant.
+func (g Grant) withPublicRecordings() token.Patterns {
+	if g.ScopeFile == nil || !tokenid.Anonymous(g.Holder) {
+		return nil
+	}
+	return rights.WithPublicRecordings(g.ScopeFile(), token.Scope{Root: g.Scope, Subscribe: g.Subscribe}, tokenid.Stream(g.TokenID)).Subscribe
 }
 
 // ClosedBy reports whether a scope file, which may be nil, no longer accepts the grant's token or the key that signed it.
