@@ -5,6 +5,7 @@ package interop
 import (
 	"bytes"
 	"encoding/json"
+	"errors"
 	"fmt"
 	"io"
 	"net/http"
@@ -58,6 +59,7 @@ type watcher struct {
 	testbrowser.Page
 	subject  string
 	quic     *udpproxy.Proxy // nil for HLS
+	relay    string          // the address that quic leads to
 	cutUntil atomic.Int64    // in Unix milliseconds
 
 	mu      sync.Mutex
@@ -83,6 +85,7 @@ func (w *watcher) through(t *testing.T, address string) string {
 	}
 	proxy := httputil.NewSingleHostReverseProxy(&url.URL{Scheme: target.Scheme, Host: target.Host})
 	proxy.ErrorHandler = func(w http.ResponseWriter, _ *http.Request, _ error) { w.WriteHeader(http.StatusBadGateway) }
+	proxy.ModifyResponse = w.keepOnLine
 	server := httptest.NewServer(http.HandlerFunc(func(rw http.ResponseWriter, r *http.Request) {
 		if r.Header.Get("Content-Type") == "application/cmcd" {
 			w.keep(r)
@@ -92,6 +95,20 @@ func (w *watcher) through(t *testing.T, address string) string {
 	}))
 	t.Cleanup(server.Close)
 	return server.URL + target.RequestURI()
+}
+
+// keepOnLine puts the viewer's line into the descriptors that the API sends. A player would otherwise escape from it.
+func (w *watcher) keepOnLine(r *http.Response) error {
+	if w.quic == nil || !strings.Contains(r.Header.Get("Content-Type"), "json") {
+		return nil
+	}
+	body, err := io.ReadAll(r.Body)
+	if err := errors.Join(err, r.Body.Close()); err != nil {
+		return err
+	}
+	r.Body = io.NopCloser(bytes.NewReader(bytes.ReplaceAll(body, []byte(w.relay), []byte(w.quic.Addr()))))
+	r.Header.Del("Content-Length")
+	return nil
 }
 
 func (w *watcher) keep(r *http.Request) {
@@ -133,7 +150,7 @@ func (s *show) inPlayer(t *testing.T, subject, engine string) *watcher {
 	var running sync.WaitGroup
 	t.Cleanup(running.Wait)
 	running.Go(func() { _ = line.Run(t.Context()) }) // until the test ends
-	w := &watcher{subject: subject, quic: line}
+	w := &watcher{subject: subject, quic: line, relay: s.Origin.Addr}
 	descriptor, err := json.Marshal(s.seat(t, subject))
 	if err != nil {
 		t.Fatal(err)
