@@ -22,6 +22,8 @@ func TestPublicRecordingsReachOpenSessions(t *testing.T) {
 		{tokenid.AnonymousPrefix + "1", before, public, false},
 		{tokenid.AnonymousPrefix + "1", after, public, true},
 		{tokenid.AnonymousPrefix + "1", after, private, false},
+		{tokenid.AnonymousPrefix + "1", token.Account{PublicRecordings: map[string][]string{stream: nil}}, public, false}, // rewinding is off
+		{tokenid.AnonymousPrefix + "1", token.Account{PublicRecordings: after.PublicRecordings, Held: []string{"show"}}, public, false},
 		{"alice", after, public, false},
 	} {
 		for root, name := range map[string]string{"": "tn_a/show", "tn_a": "show", "tn_a/show": ""} {
