@@ -151,6 +151,9 @@ func wholeFrames(t *testing.T, scheme string) {
 		every  = 100 * time.Millisecond
 		size   = 10_000
 		age    = time.Second
+		// earlyGroups is how many groups leave at the old rate, before the relay has seen that the link is narrow. Their
+		// streams have ended, so they cannot expire, and their packets overflow the queue several times in a row.
+		earlyGroups = 5
 	)
 	r := simulate(t, lite.V06, 1, session.Limits{})
 	w := r.join(t, "moqt", clean, lite.RolePublisher).publish(t)
@@ -165,21 +168,22 @@ func wholeFrames(t *testing.T, scheme string) {
 		time.Sleep(every)
 	}
 	w.Finish()
-	whole, worst := 0, time.Duration(0)
+	whole := 0
 	for _, a := range <-done {
 		if !a.whole || a.frames != 1 {
 			continue
 		}
 		whole++
-		if a.sequence < groups-20 { // the last groups are not followed by newer ones
-			worst = max(worst, a.after)
+		limit := age * 3 / 2 // expired after age, plus what is in flight
+		if a.sequence < earlyGroups {
+			limit = 2 * age
+		}
+		if a.sequence < groups-20 && a.after > limit { // the last groups are not followed by newer ones
+			t.Errorf("group %d came after %v, want at most %v", a.sequence, a.after, limit)
 		}
 	}
 	if whole < groups*4/10 {
 		t.Errorf("%d of %d groups came whole over half of the bitrate", whole, groups)
-	}
-	if worst > age*3/2 { // expired after age, plus what is in flight
-		t.Errorf("the latest came after %v", worst)
 	}
 }
 
