@@ -103,10 +103,7 @@ func receiveSRT(ctx context.Context, conn srt.Conn, to media.Sink) error {
 	defer in.idle.Stop()
 	in.link = &srtLink{conn: conn}
 	arrivesOver(to, in.link)
-	var stats srt.Statistics
-	conn.Stats(&stats)
-	in.latency = time.Duration(stats.Instantaneous.MsRecvTsbPdDelay) * time.Millisecond
-	defer srtEvents.watch(conn, srtHandlers{drain: func() { in.drain(ctx) }, ackack: in.ackack})()
+	defer srtEvents.watch(conn, srtHandlers{drain: func() { in.drain(ctx) }, ackack: in.link.answer})()
 	err := media.ReadTS(in, to)
 	if ctx.Err() != nil {
 		return context.Cause(ctx)
@@ -171,9 +168,6 @@ type srtReader struct {
 	link *srtLink
 	last time.Time
 	idle *time.Timer
-
-	latency time.Duration // that both sides have agreed on
-	drift   clockDrift    // only ackack uses it
 
 	shutDown atomic.Bool // the sender has said that it ends
 

@@ -1,96 +1,133 @@
 package ingest
 
 import (
-	"math"
-	"math/rand/v2"
+	"encoding/binary"
+	"fmt"
+	"net"
+	"sync"
+	"sync/atomic"
 	"testing"
 	"time"
 
 	srt "github.com/datarhei/gosrt"
-	"github.com/datarhei/gosrt/packet"
 
 	"github.com/moqmesh/moqmesh/internal/test/testproc"
-	"github.com/moqmesh/moqmesh/media"
+	"github.com/moqmesh/moqmesh/internal/test/testtool"
 )
 
-// TestSRTDrift: eight hours on a line with 200 ms of jitter, and a stall of 20 s each quarter of an hour.
-func TestSRTDrift(t *testing.T) {
-	for _, tc := range []struct {
-		ppm  time.Duration
-		want media.Warning
-		at   time.Duration // when the drift passes its limit
-	}{
-		{0, media.Warning{}, 0},
-		{-20, warnSlowClock, 50 * time.Minute},
-		{20, warnFastClock, 25_000 * time.Second},
-	} {
-		var got warnedList
-		var first time.Duration
-		r, rnd, p := &srtReader{to: &got, latency: 120 * time.Millisecond}, rand.New(rand.NewPCG(1, 2)), packet.NewPacket(nil)
-		p.Header().IsControlPacket, p.Header().ControlType = true, packet.CTRLTYPE_ACKACK
-		for sent := time.Duration(0); sent < 8*time.Hour; sent += time.Second {
-			delay := time.Duration(math.Pow(rnd.Float64(), 2)*float64(200*time.Millisecond)) + max(0, 20*time.Second-sent%(15*time.Minute))
-			p.Header().Timestamp = uint32((time.Hour + sent + sent/1e6*tc.ppm).Microseconds())
-			if r.ackack(time.Unix(1, 0).Add(sent+delay), p.Dump()); first == 0 && len(got.List()) > 0 {
-				first = sent
+// TestSRTDriftIsCorrected: when the sender's clock has run ahead, packets soon wait for the agreed latency again, and no longer.
+func TestSRTDriftIsCorrected(t *testing.T) {
+	testtool.Slow(t)
+	t.Parallel()
+	const drift = 2 * time.Second
+	var ahead atomic.Int64
+	in, out := connectSRT(t, func(listener string) string { return skewingProxy(t, listener, &ahead) })
+	delay := measureSRTDelay(t, in, out)
+	expect := func(what string, from, to time.Duration) {
+		testproc.EventuallyWithin(t, time.Minute, what, func() error {
+			if got := delay(); got < from || got > to {
+				return fmt.Errorf("the last packet took %v", got)
 			}
-		}
-		all := got.List()
-		if first < tc.at || first > tc.at+3*driftWindow || tc.at == 0 && len(all) > 0 || tc.at > 0 && (len(all) != 1 || all[0].Warning != tc.want) {
-			t.Errorf("%d ppm: %v after %v, want %q after %v", tc.ppm, all, first, tc.want.Reason, tc.at)
-		}
+			return nil
+		})
 	}
+	expect("packets arrive", time.Nanosecond, drift/4)
+	ahead.Store(int64(drift))
+	expect("the drift adds latency", drift/2, 2*drift)
+	expect("the drift is corrected", 0, drift/4)
 }
 
-// TestSRTDriftIsMeasured: the library tells of the ACKACK packets of a real connection.
-func TestSRTDriftIsMeasured(t *testing.T) {
+// TestSRTAnswersAreSeen: the library tells of the ACKACK packets of a real connection.
+func TestSRTAnswersAreSeen(t *testing.T) {
 	t.Parallel()
+	in, _ := connectSRT(t, func(listener string) string { return listener })
+	var seen atomic.Bool
+	defer srtEvents.watch(in, srtHandlers{drain: func() {}, ackack: func() { seen.Store(true) }})()
+	testproc.Eventually(t, "the sender answers", func() error {
+		if !seen.Load() {
+			return testproc.ErrNotYet
+		}
+		return nil
+	})
+}
+
+// connectSRT returns both ends of a connection to the ingest's listener. via gives the address to dial.
+func connectSRT(t *testing.T, via func(listener string) string) (in, out srt.Conn) {
+	t.Helper()
 	l, err := listenSRT("127.0.0.1:0")
-	if err != nil {
-		t.Fatal(err)
-	}
-	defer l.Close()
-	dialled := make(chan srt.Conn, 1)
+	must(t, err)
+	t.Cleanup(l.Close)
+	addr, dialled := via(l.Addr().String()), make(chan error, 1)
 	go func() {
 		cfg := srt.DefaultConfig()
 		cfg.ConnectionTimeout, cfg.PeerIdleTimeout = time.Minute, time.Minute
-		out, err := srt.Dial("srt", l.Addr().String(), cfg)
-		if err != nil {
+		var err error
+		if out, err = srt.Dial("srt", addr, cfg); err != nil {
 			l.Close()
-			t.Error(err)
 		}
-		dialled <- out
+		dialled <- err
 	}()
 	req, err := l.Accept2()
-	if err != nil {
-		t.Fatal(err)
-	}
-	conn, err := req.Accept()
-	if err != nil {
-		t.Fatal(err)
-	}
-	defer conn.Close()
-	out := <-dialled
-	if out == nil {
-		return
-	}
-	defer out.Close()
-	r, measured := new(srtReader), make(chan time.Duration, 1)
-	defer srtEvents.watch(conn, srtHandlers{drain: func() {}, ackack: func(now time.Time, dump string) {
-		r.ackack(now, dump)
-		select {
-		case measured <- r.drift.elapsed:
-		default:
-		}
-	}})()
-	testproc.Eventually(t, "the sender's clock is seen to run", func() error {
-		select {
-		case elapsed := <-measured:
-			if elapsed > 0 {
-				return nil
+	must(t, err)
+	in, err = req.Accept()
+	must(t, err)
+	must(t, <-dialled)
+	t.Cleanup(func() { _ = out.Close() })
+	return in, out
+}
+
+// measureSRTDelay sends packets until the test ends. The result tells how long the last one took to be delivered.
+func measureSRTDelay(t *testing.T, in, out srt.Conn) func() time.Duration {
+	var delay atomic.Int64
+	var running sync.WaitGroup
+	began := time.Now()
+	running.Go(func() {
+		for range time.Tick(5 * time.Millisecond) {
+			if _, err := out.Write(binary.BigEndian.AppendUint64(nil, uint64(time.Since(began)))); err != nil {
+				return
 			}
-		default:
 		}
-		return testproc.ErrNotYet
 	})
+	running.Go(func() {
+		for {
+			p, err := in.ReadPacket()
+			if err != nil {
+				return
+			}
+			delay.Store(int64(time.Since(began)) - int64(binary.BigEndian.Uint64(p.Data())))
+		}
+	})
+	t.Cleanup(func() {
+		_, _ = in.Close(), out.Close()
+		running.Wait()
+	})
+	return func() time.Duration { return time.Duration(delay.Load()) }
+}
+
+// skewingProxy forwards one SRT connection, and adds ahead to the caller's timestamps. They are the third word of every
+// packet, in microseconds (draft-sharabayko-srt, "Packet Structure").
+func skewingProxy(t *testing.T, listener string, ahead *atomic.Int64) (addr string) {
+	t.Helper()
+	socket, err := net.ListenPacket("udp", "127.0.0.1:0")
+	must(t, err)
+	t.Cleanup(func() { _ = socket.Close() })
+	server, err := net.ResolveUDPAddr("udp", listener)
+	must(t, err)
+	go func() {
+		var caller net.Addr
+		for buffer := make([]byte, 1500); ; {
+			n, from, err := socket.ReadFrom(buffer)
+			if err != nil {
+				return
+			}
+			to := caller
+			if from.String() != listener {
+				caller, to = from, server
+				stamp := binary.BigEndian.Uint32(buffer[8:]) + uint32(time.Duration(ahead.Load()).Microseconds())
+				binary.BigEndian.PutUint32(buffer[8:], stamp)
+			}
+			_, _ = socket.WriteTo(buffer[:n], to) // SRT repairs a loss
+		}
+	}()
+	return socket.LocalAddr().String()
 }

@@ -2,7 +2,6 @@ package ingest
 
 import (
 	"sync"
-	"time"
 
 	srt "github.com/datarhei/gosrt"
 )
@@ -16,7 +15,7 @@ type srtLogger struct {
 
 type srtHandlers struct {
 	drain  func() // before a shutdown takes effect
-	ackack func(now time.Time, dump string)
+	ackack func() // after the sender has confirmed an acknowledgement
 }
 
 // srtEvents serves all connections: their ids are random numbers of 32 bits.
@@ -28,7 +27,7 @@ func (l *srtLogger) watch(conn srt.Conn, h srtHandlers) (stop func()) {
 	return func() { l.handlers.Delete(conn.SocketId()) }
 }
 
-func (l *srtLogger) Print(topic string, socket uint32, _ int, message func() string) {
+func (l *srtLogger) Print(topic string, socket uint32, _ int, _ func() string) {
 	const shutdown, ackack = "control:recv:shutdown:dump", "control:recv:ACKACK:dump"
 	if topic != shutdown && topic != ackack {
 		return
@@ -38,6 +37,6 @@ func (l *srtLogger) Print(topic string, socket uint32, _ int, message func() str
 	case topic == shutdown:
 		h.(srtHandlers).drain()
 	default:
-		h.(srtHandlers).ackack(time.Now(), message())
+		h.(srtHandlers).ackack()
 	}
 }

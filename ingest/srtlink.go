@@ -9,7 +9,7 @@ import (
 	"github.com/moqmesh/moqmesh/internal/evidence"
 )
 
-// srtLink is the [gauge.Link] of an SRT connection. A nil *srtLink ignores what it is told.
+// srtLink is the [gauge.Link] of an SRT connection. A nil *srtLink ignores packets.
 type srtLink struct {
 	conn    srt.Conn
 	packets gauge.Datagrams
@@ -59,8 +59,4 @@ func (l *srtLink) deliver(now time.Time, stamp uint32, afterGap bool) {
 }
 
 // answer notes that the sender has confirmed an acknowledgement, which it does as long as it runs.
-func (l *srtLink) answer() {
-	if l != nil {
-		l.packets.Answer()
-	}
-}
+func (l *srtLink) answer() { l.packets.Answer() }
