@@ -52,6 +52,7 @@ export class Broadcast {
   #tracks = /** @type {Map<string, TrackWriter>} */ (new Map());
   #over = new AbortController();
   #work = /** @type {Set<Promise<void>>} */ (new Set());
+  #confirmations = /** @type {Set<Promise<void>>} */ (new Set()); // of subscriptions that have been served
   #reads = 0; // subscriptions and fetches that are being served
   #readAt = -Infinity; // when the last of them ended
   #asked = /** @type {WeakMap<object, () => void>} */ (new WeakMap()); // by transport
@@ -78,6 +79,7 @@ export class Broadcast {
     const served = [...this.#work];
     this.#over.abort();
     await Promise.race([Promise.all(served), late]);
+    await Promise.all(this.#confirmations);
   }
 
   /** Ends all tracks, and resolves with true when a relay has been connected for a second without asking for any.
@@ -121,7 +123,11 @@ export class Broadcast {
     const request = await reader.message(), id = type === SUBSCRIBE ? request.varint() : 0;
     const track = request.string() === this.name && this.#tracks.get(request.string());
     if (!track) return refuse(writable, NOT_FOUND);
-    if (type === SUBSCRIBE) return new Served(track, id, transport).run(request, reader, writable);
+    if (type === SUBSCRIBE) {
+      const served = new Served(track, id, transport);
+      await served.run(request, reader, writable);
+      return this.#awaitConfirmation(served);
+    }
     if (type === TRACK) {
       const { timescale, priority, maxAge } = track.info, writer = writable.getWriter();
       await writer.write(new Writer().message((m) => m.u8(priority).u8(0).varint(maxAge).varint(timescale)).done());
@@ -133,6 +139,14 @@ export class Broadcast {
     const writer = writable.getWriter();
     await group.copy(writer);
     return writer.close();
+  }
+
+  /** @param {Served} served */
+  async #awaitConfirmation(served) {
+    const confirmed = served.confirmed();
+    this.#confirmations.add(confirmed);
+    await confirmed;
+    this.#confirmations.delete(confirmed);
   }
 
   /** Announces the broadcast until it ends, or the relay asks no more. */

@@ -13,6 +13,9 @@ const MAX_SENDING = 64;
 /** The wait before a stream is opened again, in milliseconds. Browsers fail where the relay allows no more for now. */
 const OPEN_RETRY = 20;
 
+/** How long a relay may take to confirm the end of a subscription, in milliseconds. Ours waits up to 3 s for missing groups. */
+const CONFIRM_TIMEOUT = 5000;
+
 /** Gives a request up. @param {WritableStream} writable */
 export function refuse(writable, code = CANCELLED) {
   if (!writable.locked) writable.abort(failure(code)).catch(() => {});
@@ -45,6 +48,9 @@ export class Served {
   #next = 0; // group
   #sending = /** @type {Map<import("../broadcast.js").GroupWriter, { over: AbortController, done: Promise<void> }>} */ (new Map());
   #left = false; // the relay wants no more
+  #listening = Promise.resolve(); // until the relay has left
+  #first = -1; // the first group that was sent
+  #delivered = 0; // how many groups were sent whole
 
   /** @param {import("../broadcast.js").TrackWriter} track @param {number} id @param {Pick<WebTransport, "createUnidirectionalStream">} transport */
   constructor(track, id, transport) {
@@ -60,8 +66,8 @@ export class Served {
     this.#want(request);
     const writer = writable.getWriter();
     this.#next = this.#wanted.start < 0 ? track.groups.at(-1)?.sequence ?? track.next : this.#wanted.start;
-    this.#listen(reader);
-    let first = -1, ended = false;
+    this.#listening = this.#listen(reader);
+    let ended = false;
     for (;;) {
       const { next } = track.bell;
       for (let i = indexFrom(track.groups, this.#next); i < track.groups.length && this.#sending.size < MAX_SENDING; i++) {
@@ -69,7 +75,10 @@ export class Served {
         if (this.#left || group.sequence > this.#wanted.end) break;
         this.#next = group.sequence + 1;
         if (this.#stale(group)) continue;
-        if (first < 0) writer.write(answer(START, first = group.sequence)).catch(() => {}); // #listen notices as well
+        if (this.#first < 0) {
+          this.#first = group.sequence;
+          writer.write(answer(START, group.sequence)).catch(() => {}); // #listen notices as well
+        }
         this.#send(group);
       }
       for (const [group, { over }] of this.#sending) {
@@ -86,6 +95,15 @@ export class Served {
     }
     await Promise.all([...this.#sending.values()].map(({ done }) => done));
     await writer.close();
+  }
+
+  /** Resolves when the session may close, after run. A relay cannot tell a group that was left out from a late one, so it
+   * waits for that before it ends its side. If the session closes first, the relay takes the track for broken. */
+  async confirmed() {
+    if (this.#first < 0 || this.#delivered >= this.#next - this.#first) return;
+    const left = new AbortController();
+    this.#listening.then(() => left.abort());
+    await clock.sleep(CONFIRM_TIMEOUT, left.signal);
   }
 
   /** Reads what the relay wants: a range of groups, and how old they may be. @param {import("../bytes.js").Cursor} m */
@@ -142,7 +160,9 @@ export class Served {
     signal.addEventListener("abort", abort);
     await writer.write(new Writer().varint(GROUP).message((m) => m.varint(this.#id).varint(group.sequence)).done());
     await group.copy(writer, signal);
-    if (!signal.aborted) await writer.close();
+    if (signal.aborted) return;
+    await writer.close();
+    this.#delivered++;
   }
 }
 

@@ -224,3 +224,40 @@ test("a group can be fetched", async () => {
   assert.deepEqual([await reader.signed(), await reader.varint(), (await reader.take(1))[0]], [5, 1, 97]);
   assert.equal(await reader.more(), false);
 });
+
+/** Closes a broadcast that has skipped a group for its relay, and lets a second pass. */
+async function closedAfterASkip(t) {
+  t.mock.timers.enable({ apis: ["setTimeout"] });
+  const { broadcast, track, relay, write } = published(), state = { closed: false };
+  write(0, "sent", track.group());
+  const { reader, leave } = relay.subscribe("room/alice", "data", { maxAge: 200 });
+  await calm();
+  for (const at of [1000, 2000, 3000]) write(at, "burst", track.group());
+  broadcast.close().then(() => { state.closed = true; });
+  while (await reader.more()) await reader.take(1);
+  const pass = async (milliseconds) => {
+    await calm();
+    t.mock.timers.tick(milliseconds);
+    await calm();
+  };
+  await pass(1000);
+  assert.equal(relay.streams.length, 3);
+  return { state, leave, pass };
+}
+
+test("after a skipped group, the end waits until the relay has stopped waiting for it", async (t) => {
+  const { state, leave, pass } = await closedAfterASkip(t);
+  await pass(2000);
+  assert.equal(state.closed, false);
+  leave();
+  await pass(0);
+  assert.equal(state.closed, true);
+});
+
+test("a relay that never confirms the end holds it up for five seconds", async (t) => {
+  const { state, pass } = await closedAfterASkip(t);
+  await pass(3999);
+  assert.equal(state.closed, false);
+  await pass(1);
+  assert.equal(state.closed, true);
+});
