@@ -77,6 +77,14 @@ var cases = []struct {
 		at(s.ingest).To -= 1000
 		s.ingest.Samples, s.ingest.Ended = s.ingest.Samples[:faulty+1], true
 	}, "encoder ingest-7", "encoder ingest-7"},
+	{"an encoder that is killed, for which relays wait through several samples", func(s *scene) {
+		for _, waiting := range []*evidence.Series{s.origin, s.edge, s.player} {
+			at(waiting).StalledMs, waiting.Samples[faulty+1].StalledMs, waiting.Samples[faulty+2].StalledMs = 2000, 5000, 2500
+		}
+		at(s.ingest).Switch = evidence.Closed
+		at(s.ingest).To -= 2500
+		s.ingest.Samples, s.ingest.Ended = s.ingest.Samples[:faulty+1], true
+	}, "encoder ingest-7", "encoder ingest-7"},
 	{"an encoder behind a proxy", func(s *scene) {
 		freeze(s.ingest, s.origin, s.edge, s.player)
 		s.ingest.SeesNetwork = false

@@ -16,13 +16,14 @@ func (p *Path) trace(now time.Time, at stall) cause {
 		sample := at.sample()
 		candidates, adjacent := p.upstreamOf(at.series, sample)
 		up := look(now, candidates, spanOf(sample))
+		explained := explains(up.signs.StalledMs, sample.StalledMs)
+		if ingest := abandoned(candidates, sinceStart(at)); ingest != nil && !explained {
+			return cause{reason: lateEncoder, at: ingest}
+		}
 		if isSource(at.series, sample, up) {
 			return blameSource(at)
 		}
-		if !explains(up.signs.StalledMs, sample.StalledMs) {
-			if ingest := abandoned(candidates, spanOf(sample)); ingest != nil {
-				return cause{reason: lateEncoder, at: ingest}
-			}
+		if !explained {
 			c := blameHop(at, up, adjacent)
 			if c.reason == overloaded && !up.signs.Overloaded() && up.signs.DroppedGroups == 0 && c.at.Observer == evidence.Transcoder {
 				return p.blameDamage(spanOf(sample), c)
@@ -47,6 +48,18 @@ func abandoned(candidates []*evidence.Series, in span) (ingest *evidence.Series)
 		return nil
 	}
 	return ingest
+}
+
+// sinceStart returns the time from the sample in which a stall began to the end of the given one.
+func sinceStart(at stall) span {
+	samples, first := at.series.Samples, at.index
+	for first > 0 && stalledThroughout(samples[first-1]) {
+		first--
+	}
+	if first > 0 && stalledThroughout(samples[first]) && samples[first-1].StalledMs > 0 {
+		first--
+	}
+	return span{samples[first].From, at.sample().To}
 }
 
 // upstreamOf returns the series from whose observers a sample's media came. adjacent is false if there may be relays in between.
