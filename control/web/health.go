@@ -89,10 +89,15 @@ type findingView struct {
 	OwnSummary, OwnAdvice bool
 }
 
+// findings opens the newest finding that the answer's summary is about, or the newest of all if that one is folded away.
 func (v answerView) findings() []findingView {
 	all := make([]findingView, 0, len(v.Findings))
 	for _, f := range slices.Backward(v.Findings) {
-		all = append(all, findingView{f, len(all) == 0, f.Summary != v.Summary, f.Advice != v.Advice})
+		all = append(all, findingView{Finding: f, OwnSummary: f.Summary != v.Summary, OwnAdvice: f.Advice != v.Advice})
+	}
+	if shown := all[:min(len(all), shownFindings)]; len(shown) > 0 {
+		explaining := slices.IndexFunc(shown, func(f findingView) bool { return !f.OwnSummary })
+		shown[max(explaining, 0)].Open = true
 	}
 	return all
 }
