@@ -9,6 +9,7 @@ import (
 	"net/url"
 	"strings"
 	"sync"
+	"sync/atomic"
 	"testing"
 	"testing/synctest"
 	"time"
@@ -68,12 +69,11 @@ func TestHappyEyeballs(t *testing.T) {
 					for _, addr := range tt.alive {
 						serve(t, n, addr, ListenConfig{Handshake: time.Second})
 					}
-					sockets := 0
+					var sockets atomic.Int32 // each attempt listens in its own goroutine
 					conf := from(nil)
 					conf.Listen = func(network string) (net.PacketConn, error) {
-						sockets++
 						host := map[string]string{"udp4": "10.0.1.%d:1", "udp6": "[fd00::1:%d]:1"}[network]
-						return n.Host(fmt.Sprintf(host, sockets), simlink.Line{Delay: delay}), nil
+						return n.Host(fmt.Sprintf(host, sockets.Add(1)), simlink.Line{Delay: delay}), nil
 					}
 					start := time.Now()
 					d, err := dialAddrs(t.Context(), &url.URL{Scheme: scheme, Host: "relay.example", Path: "/"}, tt.order, conf.withDefaults())
