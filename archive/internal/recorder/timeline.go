@@ -17,6 +17,7 @@ import (
 	"github.com/moqmesh/moqmesh/internal/media/timeline/splice"
 	"github.com/moqmesh/moqmesh/internal/replay"
 	"github.com/moqmesh/moqmesh/internal/timing"
+	"github.com/moqmesh/moqmesh/moq"
 )
 
 // This file writes the timeline of a broadcast. The store logs the errors of PutSpan, and saves the change later.
@@ -25,9 +26,7 @@ import (
 const closeTimeout = 5 * time.Second
 
 var (
-	errTwinOnAir = errors.New("the timeline ends with a span that another archive has yet to close or continue")
-	errNoFloor   = errors.New("the first group to be recorded is not known yet")
-
+	errTwinOnAir      = errors.New("the timeline ends with a span that another archive has yet to close or continue")
 	errEmptyRendition = errors.New("the run has ended without a segment of each rendition")
 )
 
@@ -97,15 +96,9 @@ func (f *follower) openSpan(ctx context.Context, run *store.Run, live source) er
 	if s.Run == run.ID {
 		spans = spans[:len(spans)-1]
 	} else {
-		media := feed.Source{Broadcast: cmp.Or(live.broadcast, recorded)}
-		takeover, p := f.takeover(run, s), run.Provenance()
-		takeover.Lowest = p.Floors
-		entry, from, err := splice.Entry(ctx, media, mediaTracks(run), takeover)
+		entry, from, err := f.findEntry(ctx, run, s, live.broadcast, recorded)
 		if err != nil {
 			return err
-		}
-		if _, known := p.Floors[entry.Track]; !known && live.broadcast != nil && mayPrecedeRecording(p) {
-			return errNoFloor
 		}
 		if afterTwin {
 			run.Follow(s)
@@ -114,6 +107,39 @@ func (f *follower) openSpan(ctx context.Context, run *store.Run, live source) er
 		_ = run.PutSpan(s)
 	}
 	return f.number(ctx, feed.Source{Broadcast: recorded}, run, s, spans)
+}
+
+// findEntry returns the key frame at which a run follows the last span of its timeline, and its timestamp. It reads the live
+// broadcast, or the recorded one if that is nil. A key frame that turns out to lie below the floor of its track is not recorded, so
+// the search is then repeated.
+func (f *follower) findEntry(ctx context.Context, run *store.Run, last timeline.Span, live, recorded *moq.Broadcast) (timeline.Entry, time.Duration, error) {
+	for {
+		takeover := f.takeover(run, last)
+		takeover.Lowest = run.Provenance().Floors
+		entry, from, err := splice.Entry(ctx, feed.Source{Broadcast: cmp.Or(live, recorded)}, mediaTracks(run), takeover)
+		if err != nil || live == nil {
+			return entry, from, err
+		}
+		if floor, err := awaitFloor(ctx, run, entry.Track); err != nil || entry.Group >= floor {
+			return entry, from, err
+		}
+	}
+}
+
+// awaitFloor returns the first group of a track that is recorded, once its copy has found that; 0 = all are.
+func awaitFloor(ctx context.Context, run *store.Run, track string) (uint64, error) {
+	for {
+		changed, p := run.Changed(), run.Provenance()
+		if floor, known := p.Floors[track]; known || !mayPrecedeRecording(p) {
+			return floor, nil
+		}
+		select {
+		case <-changed:
+		case <-time.After(maxAge - time.Since(time.UnixMilli(p.Resumed))):
+		case <-ctx.Done():
+			return 0, context.Cause(ctx)
+		}
+	}
 }
 
 // mayPrecedeRecording reports whether a publisher may still have groups from before its recording was switched on.

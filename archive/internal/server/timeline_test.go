@@ -69,7 +69,8 @@ func TestTakeoverAndReturn(t *testing.T) {
 	})
 }
 
-// Just after recording was switched on, a standby's earlier groups are not stored. Its span must not begin with one of them.
+// Just after recording was switched on, a standby's earlier groups are not stored. Its span must not begin with one of them, and
+// must be there as soon as that is known, since HLS playlists wait for it.
 func TestSpanBeginsWithAStoredGroup(t *testing.T) {
 	for delay := time.Duration(0); delay < time.Second; delay += 150 * time.Millisecond {
 		synctest.Test(t, func(t *testing.T) {
@@ -84,8 +85,12 @@ func TestSpanBeginsWithAStoredGroup(t *testing.T) {
 			check(t, r.Reload(r.cfg))
 			time.Sleep(5*time.Second + delay)
 			r.origin.Publish("a/cam", standby.broadcast)
-			sending.Wait()
+			time.Sleep(800 * time.Millisecond)
 			run := r.store.Run("a/cam", "b")
+			if len(run.Spans()) == 0 {
+				t.Errorf("after %v the span is late", delay)
+			}
+			sending.Wait()
 			spans, lowest := run.Spans(), run.Provenance().Floors["data"]
 			if len(spans) != 1 || lowest == 0 || spans[0].Entry.Group != lowest {
 				t.Errorf("after %v the spans are %+v, want one from group %d, the first that is stored", delay, spans, lowest)
