@@ -85,7 +85,7 @@ func bitsPerSecond(payload uint64, period time.Duration) uint64 {
 // add counts a sample, and reports whether that gives a first estimate. period is how long the current one has lasted.
 func (b *bitrate) add(p progress, period time.Duration) (first bool) {
 	b.bytes += p.bytes
-	b.covered += p.covered
+	b.covered = min(b.covered+p.covered, b.bytes) // some may have arrived in an earlier period
 	if p.encoded == 0 || p.encoded > maxSlowdown*bitsPerSecond(b.covered, period) {
 		return false
 	}

@@ -6,7 +6,7 @@ import "time"
 type progress struct {
 	bytes    uint64
 	encoded  uint64        // the bitrate by timestamps, see encodedRate
-	covered  uint64        // the bytes of the tracks that have such a bitrate
+	covered  uint64        // the bytes that such a bitrate stands for, see meter.cover
 	advanced bool          // readers that keep the order of frames got further
 	lag      time.Duration // see meter.take
 	overdue  time.Duration // see meter.follow
@@ -48,10 +48,8 @@ func (p *progress) takeBytes(f *feed) {
 // add includes the progress of a track in that of its broadcast.
 func (p *progress) add(track progress) {
 	p.bytes += track.bytes
-	if track.encoded > 0 {
-		p.encoded += track.encoded
-		p.covered += track.bytes
-	}
+	p.encoded += track.encoded
+	p.covered += track.covered
 	p.advanced, p.stalled = p.advanced || track.advanced, p.stalled || track.stalled
 	p.pending = p.pending || track.pending
 	p.lag, p.overdue = max(p.lag, track.lag), max(p.overdue, track.overdue)
@@ -89,6 +87,16 @@ type meter struct {
 	delay   time.Duration // like lag, but by nearRealTime
 	cutOff  bool          // the last data ended within a frame, so the silence since then is no pause of the publisher
 	encoded encodedRate
+	unrated uint64 // bytes that have arrived while encoded had no rate
+}
+
+// cover returns the bytes that the bitrate of a sample stands for. A track's first bitrate also covers what has arrived before it.
+func (m *meter) cover(p progress) (bytes uint64) {
+	if m.unrated += p.bytes; p.encoded == 0 {
+		return 0
+	}
+	bytes, m.unrated = m.unrated, 0
+	return bytes
 }
 
 // follow adds a sample, before take does. It returns how overdue the frames of a steady track are.
@@ -193,6 +201,7 @@ func (t *Track) sampleLocked(elapsed time.Duration) progress {
 		}
 	}
 	m.cutOff = t.edgeLocked().pending > 0
+	p.covered = m.cover(p)
 	m.total += p.bytes
 	p.largestBytes = m.total
 	if m.steady {
