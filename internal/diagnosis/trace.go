@@ -124,14 +124,11 @@ func isSource(s *evidence.Series, sample evidence.Sample, up view) bool {
 // packets arrive again.
 func throughStall(at stall) []evidence.Sample {
 	samples := at.series.Samples
-	first, end := at.index, at.index+1
-	for first > 0 && stalledThroughout(samples[first]) {
-		first--
-	}
+	end := at.index + 1
 	for end < len(samples) && stalledThroughout(samples[end]) {
 		end++
 	}
-	return during(at.series, span{samples[first].From, samples[end-1].To}.widened())
+	return during(at.series, span{sinceStart(at).from, samples[end-1].To}.widened())
 }
 
 // blameSource tells an encoder from its uplink. Only a connection that is known to have worked convicts the encoder.
