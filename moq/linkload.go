@@ -1,6 +1,7 @@
 package moq
 
 import (
+	"cmp"
 	"slices"
 	"time"
 
@@ -35,6 +36,12 @@ func (l *linkLoad) link() route.Link {
 		link.Capacity = measured
 	}
 	return link
+}
+
+// throughput returns what the link was seen to deliver when it was full, up to its stated capacity.
+func (l *linkLoad) throughput() uint64 {
+	seen := l.estimator.Throughput()
+	return min(seen, cmp.Or(l.stated.Capacity, seen))
 }
 
 // full reports whether the link's flows lag although it keeps delivering. Some of them may then get nothing for a while.
@@ -164,6 +171,7 @@ func (o *Origin) estimateLocked(now time.Time) (changes []route.Change) {
 		before := l.estimator.Capacity()
 		l.estimator.Take(now, l.sample)
 		measured := l.estimator.Capacity()
+		o.table.SetThroughput(n.id, l.throughput())
 		l.listed = !n.left && (len(l.sample.Flows) > 0 || measured > 0 || l.estimator.Congested(now))
 		l.sample = capacity.Sample{Flows: l.sample.Flows[:0]}
 		if measured == before || n.left {

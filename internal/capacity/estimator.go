@@ -31,6 +31,8 @@ const (
 	// drainTime is how long a backlog is given to drain, before the link is judged again. The first handOverTime of that
 	// is not measured, because the broadcasts that leave still use the link.
 	drainTime, handOverTime = 3 * time.Second, 1500 * time.Millisecond
+	// catchUpTime is how long a backlog may take to drain. A link with less to spare than that needs is full.
+	catchUpTime = 2 * drainTime
 	// upstreamTime is how long lag is put down to a relay upstream that has announced a surcharge, and how long a link
 	// counts as congested after its last lag.
 	upstreamTime = 10 * time.Second
@@ -46,7 +48,7 @@ const (
 	deficitShare, burstShare = 8, 30
 	// tolerance is by how many percent two measurements of the same thing can differ.
 	tolerance = 10
-	// A link that delivers catchUpAbove percent of what its flows need is working off a burst, and is not too narrow.
+	// A link that delivers less than catchUpAbove percent of what its flows need is too narrow, however little they lag.
 	catchUpAbove = 103
 	// A measurement was wrong if the link then works off its backlog at refutedAbove percent of that rate.
 	refutedAbove = 150
@@ -117,6 +119,13 @@ type overload struct {
 
 // Capacity returns the measured capacity in bit/s; 0 = none.
 func (e *Estimator) Capacity() uint64 { return e.capacity }
+
+// Throughput returns the most that the link has delivered since it was last full, in bit/s; 0 = it has no capacity. The capacity
+// can be far lower: it rests on a short measurement, and leaves room for the backlog to drain.
+func (e *Estimator) Throughput() uint64 {
+	onTheWire := e.peak.rate * 100 / leastPayload
+	return max(e.full.delivered, onTheWire)
+}
 
 // Congested reports whether the lag of the link's flows is being dealt with, here or upstream, or was a moment ago. They
 // then arrive at other rates than they need.
@@ -227,7 +236,7 @@ func (e *Estimator) takeMeasuring(now time.Time, found evidence, strained bool) 
 		e.enter(measuring, now, max(e.until.Sub(now), e.stretched(measureTime)), found)
 	case now.Before(e.until) || !found.lagging || !found.slow:
 	case !strained && (!found.foreign || now.Sub(e.began) < e.stretched(drainTime)): // the bottleneck is for a relay upstream to deal with
-	case delivered >= percent(found.load, catchUpAbove):
+	case e.catchesUp(delivered, found):
 		e.enter(measuring, now, e.stretched(measureTime), found)
 	case fallingBehind: // a longer path delays frames too, but only once
 		e.failures++
@@ -240,6 +249,11 @@ func (e *Estimator) takeMeasuring(now time.Time, found evidence, strained bool) 
 	if e.state == measuring && now.Sub(e.window.begins) >= e.stretched(longestWindow) {
 		e.window, e.until = window{begins: now}, now.Add(e.stretched(measureTime))
 	}
+}
+
+// catchesUp reports whether a link that delivers a rate is working off a burst, and will soon be done.
+func (e *Estimator) catchesUp(delivered uint64, found evidence) bool {
+	return delivered >= percent(found.load, catchUpAbove) && delivered-found.load >= e.drainRate(found.load, found.delay)
 }
 
 // takeDraining checks that shedding has helped. A full link keeps delivering at its capacity, so the remaining flows get
@@ -276,12 +290,25 @@ func (e *Estimator) takeDraining(now time.Time, found evidence) {
 }
 
 func (e *Estimator) shed(now time.Time, delivered uint64, found evidence) {
-	deficit := found.load - min(delivered, found.load)
 	e.full = overload{delivered: delivered, initial: delivered, demand: found.load, average: found.average}
 	e.step, e.peak = 0, peak{part: window{begins: now}}
-	margin := percent(deficit, deficitShare) + percent(percent(delivered, found.newShare), burstShare)
-	e.capacity = max(delivered-min(margin, delivered/2), 1)
+	e.capacity = max(delivered-e.margin(delivered, found), 1)
 	e.enter(draining, now, e.stretched(drainTime), found)
+}
+
+// margin returns how far the capacity of a full link lies below what it delivers, so that its backlog can drain. It allows for
+// the backlog that is still to come, or for the present one if the table's own headroom is too little for that.
+func (e *Estimator) margin(delivered uint64, found evidence) uint64 {
+	deficit := found.load - min(delivered, found.load)
+	coming := percent(deficit, deficitShare) + percent(percent(delivered, found.newShare), burstShare)
+	headroom := percent(delivered, 100-AdmitBelow)
+	present := max(e.drainRate(delivered, found.delay), headroom) - headroom
+	return min(max(coming, present), delivered/2)
+}
+
+// drainRate returns the spare rate at which flows with a load make up for a delay within catchUpTime, in bit/s.
+func (e *Estimator) drainRate(load uint64, delay time.Duration) uint64 {
+	return uint64(float64(load) * float64(delay) / float64(e.stretched(catchUpTime)))
 }
 
 func percent(rate, share uint64) uint64 { return rate * share / 100 }

@@ -137,6 +137,34 @@ func TestIdleLinkGetsTimeToSpeedUp(t *testing.T) {
 	}
 }
 
+// TestBurstMustDrainInTime: new flows fall further behind, on a link that delivers more than they need.
+func TestBurstMustDrainInTime(t *testing.T) {
+	for width, wantFull := range map[uint64]bool{54 * flowRate: true, 75 * flowRate: false} {
+		var e Estimator
+		for delay := 200 * time.Millisecond; delay < 1500*time.Millisecond; delay += tick {
+			e.Take(time.Unix(1e9, 0).Add(delay), lagging(50, Flow{Rate: flowRate, Delay: delay, New: true}, width))
+		}
+		if full := e.Capacity() > 0; full != wantFull {
+			t.Errorf("a link for %d flows with 50: full = %v, want %v", width/flowRate, full, wantFull)
+		}
+	}
+}
+
+// TestCapacityLeavesRoomForTheBacklog: a link delivers just what its flows need, and they are two seconds behind.
+func TestCapacityLeavesRoomForTheBacklog(t *testing.T) {
+	const width = 60 * flowRate
+	var e Estimator
+	for delay := 1500 * time.Millisecond; e.Capacity() == 0 && delay < 3*time.Second; delay += tick {
+		e.Take(time.Unix(1e9, 0).Add(delay), lagging(60, Flow{Rate: flowRate, Delay: delay}, width))
+	}
+	if admitted := percent(e.Capacity(), AdmitBelow); admitted < 35*flowRate || admitted > 45*flowRate {
+		t.Errorf("%d bit/s are admitted, want about two thirds of %d", admitted, width)
+	}
+	if e.Throughput() != width {
+		t.Errorf("the throughput is %d bit/s, want %d", e.Throughput(), width)
+	}
+}
+
 // TestDataThatWaitsIsDelivered: the link carries more than its flows need, but most of that waits for packets that were lost.
 func TestDataThatWaitsIsDelivered(t *testing.T) {
 	var e Estimator

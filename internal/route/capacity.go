@@ -15,9 +15,9 @@ const reactionTime = 5 * time.Second
 // SurchargeFull unless there is room for them.
 type bookings struct {
 	names    []*entry // in order of admission
-	load     uint64   // their known rates together, bit/s
-	known    int      // how many have a known rate
-	average  uint64   // of the known rates, or the last one; it is assumed for names whose rate is unknown
+	admitted tally    // their rates
+	refused  tally    // the rates of the names that are pulled over the link without being admitted
+	average  uint64   // of the known rates of admitted names, or the last one; it is assumed for names whose rate is unknown
 	settled  entrySet // admitted names that were overflow before, and so have shown that they cannot leave
 	overflow entrySet // names that stay on the link without being admitted, as of the last balance
 	excess   uint64   // the rates of the overflow together
@@ -26,21 +26,36 @@ type bookings struct {
 	trialEnds instant // until when the last change of the capacity lets refused names return; 0 = it has never changed
 }
 
-// add adds the rate of a name to the load, or with -1 takes it away.
-func (b *bookings) add(rate uint64, sign int) {
-	if rate > 0 {
-		b.load += uint64(sign) * rate
-		b.known += sign
+// tally adds up the rates of names.
+type tally struct {
+	bits           uint64 // the known rates together, bit/s
+	known, unknown int    // how many names have a rate, and how many have none yet
+}
+
+// add adds the rate of a name, or with -1 takes it away.
+func (t *tally) add(rate uint64, sign int) {
+	if rate == 0 {
+		t.unknown += sign
+		return
 	}
-	if b.known > 0 {
-		b.average = b.load / uint64(b.known)
+	t.bits += uint64(sign) * rate
+	t.known += sign
+}
+
+// load returns the rates together, with an assumed one for each name whose rate is unknown.
+func (t tally) load(assumed uint64) uint64 { return t.bits + uint64(t.unknown)*assumed }
+
+// add adds the rate of an admitted name, or with -1 takes it away.
+func (b *bookings) add(rate uint64, sign int) {
+	if b.admitted.add(rate, sign); b.admitted.known > 0 {
+		b.average = b.admitted.bits / uint64(b.admitted.known)
 	}
 }
 
 // within reports whether the admitted names and more stay within a share of the capacity.
 func (l *link) within(percent, more uint64) bool {
 	b := &l.bookings
-	return b.load+uint64(len(b.names)-b.known)*b.average+more <= l.Capacity/100*percent
+	return b.admitted.load(b.average)+more <= l.Capacity/100*percent
 }
 
 // hasRoom reports whether a name could be admitted. One that is on the link anyway goes before those that are not.
@@ -101,6 +116,10 @@ func (e *entry) book(now instant) {
 			e.unbook(k)
 		}
 	}
+	for _, k := range e.refusedBy {
+		k.bookings.refused.add(e.rate, -1)
+	}
+	e.refusedBy = e.refusedBy[:0]
 	var refused instant
 	for i := range e.routes {
 		switch k := e.routes[i].link; {
@@ -109,6 +128,8 @@ func (e *entry) book(now instant) {
 			e.admit(k)
 		default:
 			refused = sooner(e.refused, now)
+			e.refusedBy = append(e.refusedBy, k)
+			k.bookings.refused.add(e.rate, 1)
 		}
 	}
 	e.refused = refused
@@ -136,6 +157,10 @@ func (e *entry) setRate(rate uint64) {
 	for _, k := range e.booked {
 		k.bookings.add(e.rate, -1)
 		k.bookings.add(rate, 1)
+	}
+	for _, k := range e.refusedBy {
+		k.bookings.refused.add(e.rate, -1)
+		k.bookings.refused.add(rate, 1)
 	}
 	e.rate = rate
 }

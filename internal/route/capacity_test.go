@@ -2,6 +2,7 @@ package route
 
 import (
 	"math/rand/v2"
+	"slices"
 	"testing"
 	"time"
 )
@@ -36,6 +37,23 @@ func TestCapacityNeverSpins(t *testing.T) {
 			if next := table.Next(); !next.IsZero() && !next.After(now) {
 				t.Fatalf("seed %d: after Advance, something is due since %v", seed, now.Sub(next))
 			}
+			checkRefused(t, table)
+		}
+	}
+}
+
+// checkRefused compares each link's tally of refused names with the names that are pulled over it.
+func checkRefused(t *testing.T, table *Table) {
+	t.Helper()
+	for _, k := range table.links {
+		var want tally
+		for _, e := range k.entries {
+			if k.Capacity > 0 && e.pulledOver(k) && !slices.Contains(e.booked, k) {
+				want.add(e.rate, 1)
+			}
+		}
+		if k.bookings.refused != want {
+			t.Fatalf("link %v has refused %+v, want %+v", k.peer, k.bookings.refused, want)
 		}
 	}
 }

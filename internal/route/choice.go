@@ -80,12 +80,13 @@ const (
 	Instead                      // the serving route cannot be used by this reader
 	Unusable                     // it cannot serve, see its state
 	PublisherPrice               // its publisher has the lower price, or is the standby that works
+	Room                         // the name fits into neither link, and the other would be fuller
 )
 
 var reasons = [...]string{
 	Only: "only", Present: "present", Identified: "identified", Cheaper: "cheaper", Here: "local",
 	Shorter: "shorter", Tie: "tie", Newest: "newest", Guarded: "guarded", Dwelling: "dwelling", Held: "held",
-	Instead: "instead", Unusable: "unusable", PublisherPrice: "publisher",
+	Instead: "instead", Unusable: "unusable", PublisherPrice: "publisher", Room: "room",
 }
 
 // String is the word shown to operators.

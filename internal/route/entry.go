@@ -40,7 +40,8 @@ type entry struct {
 	second           *link   // of the route that is pulled besides the serving one; nil: none
 	rate             uint64  // bit/s; 0 = unknown
 	booked           []*link // links with a capacity that have admitted it
-	refused          instant // since when it has been pulled over a link that has not admitted it; 0 = it is not
+	refusedBy        []*link // links that it is pulled over although they have not admitted it
+	refused          instant // since when there have been such links; 0 = there are none
 	reserved         instant // until when it stays admitted without readers; 0 = it does not
 
 	due  instant // the earliest of all deadlines

@@ -11,6 +11,7 @@ type grade uint8
 const (
 	feasible       grade = iota // we may pull from it
 	uphill                      // its neighbour is not lower than we are
+	fuller                      // the name fits into no link, and another would be less full
 	otherPublisher              // another publisher is preferred
 	unfit                       // another route is more likely to deliver
 )
@@ -30,6 +31,7 @@ func (t *Table) gradeRoutes(e *entry, eligible func(*received) bool) {
 	}
 	e.demote(unfit, func(r *received) bool { return compareFitness(r, fittest) > 0 })
 	idleStandby := e.keepBestPublisher()
+	e.keepLeastFull()
 	t.keepDownhill(e, idleStandby)
 	e.byWarm = slices.ContainsFunc(e.routes, func(r received) bool { return r.grade == feasible && r.partial() })
 }

@@ -44,6 +44,8 @@ func (e *entry) gradeReason(a, b *received, order int) Reason {
 		return why
 	case worse == uphill:
 		return Guarded
+	case worse == fuller:
+		return Room
 	case worse == unfit: // see loyalty
 		return Dwelling
 	}

@@ -115,7 +115,7 @@ func (f fields) reader() Reader {
 //	carry NAME; drop NAME                         the first viewer, the last has left
 //	feed PEER NAME; unfeed PEER NAME
 //	silent PEER NAME; answer PEER NAME            requests got no answer, or one
-//	slow NAME; behind NAME; starved NAME [off]; bill NAME; rates NAME=N ...
+//	slow NAME; behind NAME; starved NAME [off]; bill NAME; rates NAME=N ...; throughput PEER N
 //	protect NAME [transit] [off]; protection NAME; cause NAME
 //	wait TIME                                     Advance is called when Next says
 //	serving NAME; source NAME id=ID; offer NAME id=ID hops=MAX; usable NAME id=ID
@@ -159,6 +159,9 @@ func (s *script) run(line string) string {
 			rates[name] = f.number(rate)
 		}
 		return s.changes(s.d.SetRates(s.now, rates))
+	case "throughput":
+		s.d.SetThroughput(f.peer(), f.number(f.words[2]))
+		return ""
 	case "answer":
 		return s.changes(s.d.Answered(s.now, f.peer(), f.words[2]))
 	}
