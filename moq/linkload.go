@@ -171,7 +171,7 @@ func (o *Origin) estimateLocked(now time.Time) (changes []route.Change) {
 		before := l.estimator.Capacity()
 		l.estimator.Take(now, l.sample)
 		measured := l.estimator.Capacity()
-		o.table.SetThroughput(n.id, l.throughput())
+		route.SetThroughput(o.table, n.id, l.throughput())
 		l.listed = !n.left && (len(l.sample.Flows) > 0 || measured > 0 || l.estimator.Congested(now))
 		l.sample = capacity.Sample{Flows: l.sample.Flows[:0]}
 		if measured == before || n.left {

@@ -31,7 +31,7 @@ const (
 	// drainTime is how long a backlog is given to drain, before the link is judged again. The first handOverTime of that
 	// is not measured, because the broadcasts that leave still use the link.
 	drainTime, handOverTime = 3 * time.Second, 1500 * time.Millisecond
-	// catchUpTime is how long a backlog may take to drain. A link with less to spare than that needs is full.
+	// catchUpTime is how long a backlog should take to drain at most.
 	catchUpTime = 2 * drainTime
 	// upstreamTime is how long lag is put down to a relay upstream that has announced a surcharge, and how long a link
 	// counts as congested after its last lag.
@@ -48,7 +48,7 @@ const (
 	deficitShare, burstShare = 8, 30
 	// tolerance is by how many percent two measurements of the same thing can differ.
 	tolerance = 10
-	// A link that delivers less than catchUpAbove percent of what its flows need is too narrow, however little they lag.
+	// A link that is working off a burst delivers at least catchUpAbove percent of what its flows need.
 	catchUpAbove = 103
 	// A measurement was wrong if the link then works off its backlog at refutedAbove percent of that rate.
 	refutedAbove = 150
@@ -120,7 +120,7 @@ type overload struct {
 // Capacity returns the measured capacity in bit/s; 0 = none.
 func (e *Estimator) Capacity() uint64 { return e.capacity }
 
-// Throughput returns the most that the link has delivered since it was last full, in bit/s; 0 = it has no capacity. The capacity
+// Throughput returns the most that the link delivered while it was last full or draining, in bit/s; 0 = unknown. The capacity
 // can be far lower: it rests on a short measurement, and leaves room for the backlog to drain.
 func (e *Estimator) Throughput() uint64 {
 	onTheWire := e.peak.rate * 100 / leastPayload

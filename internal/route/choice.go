@@ -80,7 +80,7 @@ const (
 	Instead                      // the serving route cannot be used by this reader
 	Unusable                     // it cannot serve, see its state
 	PublisherPrice               // its publisher has the lower price, or is the standby that works
-	Room                         // the name fits into neither link, and the other would be fuller
+	Room                         // both routes are full, and the other's last link has too little room
 )
 
 var reasons = [...]string{

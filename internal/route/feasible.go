@@ -11,7 +11,7 @@ type grade uint8
 const (
 	feasible       grade = iota // we may pull from it
 	uphill                      // its neighbour is not lower than we are
-	fuller                      // the name fits into no link, and another would be less full
+	fuller                      // the name fits nowhere, and another route has more room, see keepLeastFull
 	otherPublisher              // another publisher is preferred
 	unfit                       // another route is more likely to deliver
 )

@@ -119,7 +119,7 @@ type link struct {
 
 	surcharged entrySet // names that pay for its bad health, or whose own rate does not fit
 	bookings   bookings
-	throughput uint64 // see Table.SetThroughput
+	throughput uint64 // see SetThroughput
 }
 
 // price is added to the cost of each route.

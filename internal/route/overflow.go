@@ -11,44 +11,50 @@ import (
 // that fits into neither.
 const stayMargin = capacity.ShedAbove - capacity.AdmitBelow
 
-// SetThroughput reports what a link was seen to deliver while it was full, in bit/s; 0 = unknown. That can be more than its
+// SetThroughput tells a table what a link was seen to deliver while it was full, in bit/s; 0 = unknown. That can be more than its
 // capacity. It only decides where names go that fit into no link, from their next review on.
-func (t *Table) SetThroughput(p Peer, bits uint64) {
+//
+// It is not a method, because public packages have aliases of Table.
+func SetThroughput(t *Table, p Peer, bits uint64) {
 	if k := t.links[p]; k != nil {
 		k.throughput = bits
 	}
 }
 
-// keepLeastFull keeps one of the routes that lack nothing but room on their last link: the one whose link would be least full.
-// By price alone, all names that fit nowhere would overload the cheapest link while the others have some room left.
+// keepLeastFull narrows down the routes of a name that fits nowhere. Of those whose last link is full, it keeps the one whose link
+// would be least full. By price alone, all such names would overload the cheapest link while the others have some room left.
 //
-// How full a link further upstream is cannot be told, so a name leaves it only for a link that it does not overload.
+// The rule is only for names with viewers at this relay. For others, the announced price would depend on whether a neighbour pulls
+// them, and that neighbour would come and go.
 func (e *entry) keepLeastFull() {
-	if !e.carry.live {
+	if !e.viewed.live {
 		return
 	}
 	var least *received
 	for i := range e.routes {
-		if r := &e.routes[i]; r.grade == feasible && r.lacksRoom() && (least == nil || e.compareFullness(r, least) < 0) {
+		switch r := &e.routes[i]; {
+		case r.grade != feasible:
+		case r.trouble() == noTrouble:
+			return
+		case r.lacksRoom() && (least == nil || e.compareFullness(r, least) < 0):
 			least = r
 		}
 	}
-	if least != nil && e.overloads(least.link) && e.servedOverFullLinkUpstream() {
+	// How full a link further upstream is cannot be told, so a name leaves it only for a link that it does not overload.
+	if least != nil && e.overloads(least.link) && e.fullOnlyUpstream() {
 		least = nil
 	}
 	e.demote(fuller, func(r *received) bool { return r != least && r.lacksRoom() })
 }
 
-// servedOverFullLinkUpstream reports whether the serving route is still feasible, and full before its last link.
-func (e *entry) servedOverFullLinkUpstream() bool {
+// fullOnlyUpstream reports whether the serving route is still feasible, and has a full link before its last one, which has room.
+func (e *entry) fullOnlyUpstream() bool {
 	r := e.current()
-	return r != nil && r.grade == feasible && r.upstreamTrouble() == troubleFull
+	return r != nil && r.grade == feasible && r.trouble() == troubleFull && !r.lacksRoom()
 }
 
-// lacksRoom reports whether the only trouble of a route is that its last link is full.
-func (r *received) lacksRoom() bool {
-	return r.health.trouble() == troubleFull && r.upstreamTrouble() == noTrouble
-}
+// lacksRoom reports whether the last link of a route is full, and nothing worse is wrong with the route.
+func (r *received) lacksRoom() bool { return r.health.full && r.trouble() == troubleFull }
 
 // compareFullness prefers the route whose link would be less full with the name, and then the cheaper one.
 func (e *entry) compareFullness(a, b *received) int {
@@ -68,7 +74,7 @@ func (e *entry) fullness(r *received) float64 {
 // overloads reports whether the name would fill a link beyond the share at which names are shed.
 func (e *entry) overloads(k *link) bool { return e.loadWith(k) > k.Capacity/100*capacity.ShedAbove }
 
-// loadWith returns the rates of all names on a link that has not admitted this one, if it is among them.
+// loadWith returns the rates of all names on a link, including this one, which the link has not admitted.
 func (e *entry) loadWith(k *link) uint64 {
 	b := &k.bookings
 	load := b.admitted.load(b.average) + b.refused.load(b.average)

@@ -113,6 +113,7 @@ func (f fields) reader() Reader {
 //	learn PEER NAME hops=A,B warm=N cold=N        cost=N for both; with metrics if [used] or [fallback]
 //	withdraw PEER NAME; lose PEER
 //	carry NAME; drop NAME                         the first viewer, the last has left
+//	view NAME                                     a carried name has viewers at this relay
 //	feed PEER NAME; unfeed PEER NAME
 //	silent PEER NAME; answer PEER NAME            requests got no answer, or one
 //	slow NAME; behind NAME; starved NAME [off]; bill NAME; rates NAME=N ...; throughput PEER N
@@ -141,6 +142,8 @@ func (s *script) run(line string) string {
 		return s.changes(s.d.Lose(s.now, f.peer()))
 	case "carry", "drop":
 		return s.changes(s.d.Carry(s.now, f.words[1], f.words[0] == "carry"))
+	case "view":
+		return s.changes(s.d.View(s.now, f.words[1], true))
 	case "feed", "unfeed":
 		return s.changes(s.d.Feed(s.now, f.words[2], f.peer(), f.words[0] == "feed"))
 	case "silent":
@@ -160,7 +163,7 @@ func (s *script) run(line string) string {
 		}
 		return s.changes(s.d.SetRates(s.now, rates))
 	case "throughput":
-		s.d.SetThroughput(f.peer(), f.number(f.words[2]))
+		SetThroughput(s.d, f.peer(), f.number(f.words[2]))
 		return ""
 	case "answer":
 		return s.changes(s.d.Answered(s.now, f.peer(), f.words[2]))

@@ -118,7 +118,7 @@ var RuleTexts = map[string]string{
 	"newest":     "all is equal, and it was announced last",
 	"guarded":    "the other's discount does not count: its relay is no closer to the publisher, or the detour saves nothing",
 	"publisher":  "its publisher has the lower price, or is the standby that already works",
-	"room":       "the broadcast fits into neither link, and the other would be fuller",
+	"room":       "both routes are full, and the other's last link has too little room",
 	"dwelling":   "a better one waits until the last move has settled",
 	"held":       "readers are shown the former route for a moment more",
 	"instead":    "the serving one is not for this reader",
