@@ -92,7 +92,8 @@ type meter struct {
 
 // cover returns the bytes that the bitrate of a sample stands for. A track's first bitrate also covers what has arrived before it.
 func (m *meter) cover(p progress) (bytes uint64) {
-	if m.unrated += p.bytes; p.encoded == 0 {
+	m.unrated += p.bytes
+	if p.encoded == 0 {
 		return 0
 	}
 	bytes, m.unrated = m.unrated, 0
