@@ -5,6 +5,7 @@ import (
 	"context"
 	"fmt"
 	"io"
+	"sync/atomic"
 	"time"
 
 	"github.com/moqmesh/moqmesh/moq"
@@ -46,6 +47,8 @@ type request struct {
 	lastObject uint64 // that such a fetch wants
 	tracks     bool   // it uses the extension for tracks
 	relay      uint64 // whose publishers it wants; 0 = all
+
+	rejected atomic.Bool
 }
 
 var requestClasses = map[lite.BidiStream]core.Class{
@@ -164,6 +167,7 @@ func (s *Session) limit(stream core.Stream, l core.Limit) {
 // reject refuses a request with the code for err.
 func (q *request) reject(err error) {
 	endWith(q.Stream, q.tracks, err)
+	q.rejected.Store(true)
 	q.Stop(core.StreamCancelled)
 }
 
@@ -189,7 +193,11 @@ func (s *Session) send(stream core.SendStream, class core.Class, b []byte) error
 func (s *Session) untilClosed(ctx context.Context, q *request) (_ context.Context, leave func()) {
 	ctx, cancel := context.WithCancelCause(ctx)
 	s.peer.Work.Go(func() { cancel(s.awaitClose(q)) })
-	stop := context.AfterFunc(ctx, func() { q.Reset(core.StreamCancelled) })
+	stop := context.AfterFunc(ctx, func() {
+		if !q.rejected.Load() { // reject ends the peer's half itself, and a reset would discard its answer
+			q.Reset(core.StreamCancelled)
+		}
+	})
 	return ctx, func() {
 		stop()
 		cancel(nil)
