@@ -215,7 +215,11 @@ func (r *Recording) readEdition(ctx context.Context, q message.Request, open Ope
 	if len(e.spans) == 0 {
 		return nil, message.ErrNotFound
 	}
-	if all := e.spans; q.Finished {
+	if q.Finished {
+		all, brief := SplitOffBriefAudio(e.spans)
+		for _, s := range brief {
+			r.reportUnindexed(s.Span)
+		}
 		e.spans = Playable(all)
 		r.reportIncompatible(all[:len(all)-len(e.spans)], e.spans[0])
 	}

@@ -16,6 +16,20 @@ const (
 	minSilence = 100 * time.Millisecond
 )
 
+// SplitOffBriefAudio separates the short spans without video that follow video. Such a run ended before its first key frame was
+// recorded. As a change to audio only, it would take all earlier spans out of the playlist.
+func SplitOffBriefAudio(spans []Span) (rest, brief []Span) {
+	for _, s := range spans {
+		followsVideo := len(rest) > 0 && rest[len(rest)-1].hasVideo()
+		if followsVideo && !s.hasVideo() && s.To-s.From <= hlsindex.MaxTarget {
+			brief = append(brief, s)
+		} else {
+			rest = append(rest, s)
+		}
+	}
+	return rest, brief
+}
+
 // Playable returns the last of some spans that one finished playlist can have: those with the same codecs, and with video in all
 // or in none.
 func Playable(spans []Span) []Span {
@@ -23,7 +37,7 @@ func Playable(spans []Span) []Span {
 	for i, s := range slices.Backward(spans) {
 		for _, r := range s.Renditions {
 			codec, known := codecs[r.HLS.Name]
-			if known && codec != timeline.CodecFamily(r.Codec) || s.Renditions[0].Video != spans[len(spans)-1].Renditions[0].Video {
+			if known && codec != timeline.CodecFamily(r.Codec) || s.hasVideo() != spans[len(spans)-1].hasVideo() {
 				return spans[i+1:]
 			}
 			codecs[r.HLS.Name] = timeline.CodecFamily(r.Codec)

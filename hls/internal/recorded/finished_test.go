@@ -2,9 +2,11 @@ package recorded
 
 import (
 	"testing"
+	"time"
 
 	"github.com/moqmesh/moqmesh/hls/internal/playlist"
 	"github.com/moqmesh/moqmesh/internal/media/hlsindex"
+	"github.com/moqmesh/moqmesh/internal/media/timeline"
 )
 
 // The dates of video with B-frames are later than those of audio with the same decode time.
@@ -25,5 +27,28 @@ func TestSilenceContinuesTheDatesOfItsAudio(t *testing.T) {
 	}
 	if gap := silence(audio, video, nil, nil)[0]; !gap.Missing || gap.File == audio.File {
 		t.Errorf("a run without audio has %+v, want a gap with a URL of its own", gap)
+	}
+}
+
+func TestBriefAudioDoesNotCutOffTheVideoBeforeIt(t *testing.T) {
+	// V is a run with video, A a long one with only audio, and a a short one.
+	for runs, want := range map[string]string{"Va": "V", "VaaV": "VV", "VA": "A", "VAa": "Aa", "aV": "V", "aa": "aa"} {
+		var spans []Span
+		for _, kind := range runs {
+			s := spanWith(timeline.Span{Run: string(kind), From: time.Hour, To: time.Hour + time.Minute}, 1, 2)
+			s.Renditions[0].Video = kind == 'V'
+			if kind == 'a' {
+				s.To = s.From + time.Second
+			}
+			spans = append(spans, s)
+		}
+		rest, brief := SplitOffBriefAudio(spans)
+		var got string
+		for _, s := range Playable(rest) {
+			got += s.Run
+		}
+		if got != want || len(rest)+len(brief) != len(spans) {
+			t.Errorf("%s: the playlist has %q and %d runs are split off, want %q", runs, got, len(brief), want)
+		}
 	}
 }

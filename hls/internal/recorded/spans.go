@@ -30,6 +30,8 @@ type Rendition struct {
 	Ended    bool
 }
 
+func (s Span) hasVideo() bool { return s.Renditions[0].Video }
+
 func (s Span) rendition(name string) (Rendition, bool) {
 	for _, r := range s.Renditions {
 		if r.HLS.Name == name {
