@@ -5,6 +5,7 @@ import (
 	"encoding/json"
 	"fmt"
 	"net/url"
+	"regexp"
 	"strings"
 	"testing"
 	"time"
@@ -171,6 +172,7 @@ func TestAccountsSeeNeitherOthersNorTheFleet(t *testing.T) {
 	s.measureAt(edge, s.atRelay("cam", edgeHop, originHop, busy), s.session("anna", edgeHop, nil))
 	s.saved()
 	_, stranger := s.account()
+	timestamp := regexp.MustCompile(`T[\d:.]+Z`) // its seconds can be 30.97
 	for _, call := range []string{"/diagnosis", "/viewers", "/viewers/diagnosis?subject=anna", "/status"} {
 		path := "/v1/streams/" + s.id + call
 		s.call("GET", path, stranger, "").want(404)
@@ -178,6 +180,7 @@ func TestAccountsSeeNeitherOthersNorTheFleet(t *testing.T) {
 		if !strings.Contains(own, `"verdict":"fault"`) {
 			t.Errorf("%s has no fault: %s", call, own)
 		}
+		own = timestamp.ReplaceAllString(own, "")
 		for _, secret := range []string{origin, edge, originHop, edgeHop, "97 %", "97%", "0.97", "127.0.0.1"} {
 			if strings.Contains(own, secret) {
 				t.Errorf("%s shows %s to an account: %s", call, secret, own)
