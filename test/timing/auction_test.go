@@ -82,6 +82,8 @@ type auctionFrame struct {
 func judgeAuction(t *testing.T, p testbrowser.Page, phase, state string, lines int) {
 	t.Helper()
 	const every, hammerEvery, limit = 7, 28, 50 // frames, frames, ms
+	// After a seek the player subscribes to each track again, and does not hold the first pictures back for the other tracks.
+	const subscribing = 500 // ms
 	var seen struct {
 		Frames []auctionFrame
 		Lines  []struct {
@@ -89,7 +91,8 @@ func judgeAuction(t *testing.T, p testbrowser.Page, phase, state string, lines i
 			At   float64
 		}
 	}
-	const shown = `seen.lines.filter(({ text }) => seen.frames.some(({ number }) => number == text.match(/\d+/)?.[0]))`
+	judged := fmt.Sprintf(`seen.frames.filter(({ at }) => at > seen.frames[1]?.at + %d)`, subscribing)
+	shown := `seen.lines.filter(({ text }) => ` + judged + `.some(({ number }) => number == text.match(/\d+/)?.[0]))`
 	p.Wait(t, fmt.Sprintf(`%s.length >= %d && player.state === %q && seen`, shown, lines, state), &seen)
 	// After a seek, the screen keeps an old frame until the first new one.
 	frames := seen.Frames[min(1, len(seen.Frames)):]
@@ -107,7 +110,8 @@ func judgeAuction(t *testing.T, p testbrowser.Page, phase, state string, lines i
 		}
 		// Not every line has a frame: the first after a seek are from before its position, and Media Source Extensions
 		// show nothing from a hole in the camera's video up to the next key frame.
-		if i := slices.IndexFunc(frames, func(f auctionFrame) bool { return f.Number == number }); i > 0 {
+		i := slices.IndexFunc(frames, func(f auctionFrame) bool { return f.Number == number })
+		if i >= 0 && frames[i].At > frames[0].At+subscribing {
 			offset := line.At - frames[i].At
 			offsets = append(offsets, math.Abs(offset))
 			if math.Abs(offset) > limit {
