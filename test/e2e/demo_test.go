@@ -50,17 +50,21 @@ func TestDemo(t *testing.T) {
 		p.Emulate(t, look.scheme, look.width)
 		p.Screenshot(t, fmt.Sprintf("demo-%s-%d", look.scheme, look.width))
 	}
-	fallback := b.OpenURL(t, "demo-websocket", urls.Page+"?transport=websocket")
-	fallback.Become(t, `document.getElementById("transport").textContent === "WebSocket"`)
-	fallback.Become(t, `Number(document.getElementById("frames").textContent) > 25`)
+	t.Run("WebSocket", func(t *testing.T) { // a subtest closes its pages, which would slow down the rest
+		fallback := b.OpenURL(t, "demo-websocket", urls.Page+"?transport=websocket")
+		fallback.Become(t, `document.getElementById("transport").textContent === "WebSocket"`)
+		fallback.Become(t, `Number(document.getElementById("frames").textContent) > 25`)
+	})
 	var relays int
 	p.Evaluate(t, askAPI, &relays)
 	if relays != 2 {
 		t.Errorf("a renewed token comes with %d relays, want 2", relays)
 	}
-	status := b.OpenURL(t, "demo-status", urls.Status)
-	status.Become(t, `["eu-origin", "eu-edge", "us-origin", "us-edge"].every((id) => document.body.textContent.includes(id))`)
-	status.Screenshot(t, "demo-status")
+	t.Run("status", func(t *testing.T) {
+		status := b.OpenURL(t, "demo-status", urls.Status)
+		status.Become(t, `["eu-origin", "eu-edge", "us-origin", "us-edge"].every((id) => document.body.textContent.includes(id))`)
+		status.Screenshot(t, "demo-status")
+	})
 	ownMemory(t, urls)
 	for _, link := range []string{"status", "relays/us-origin/routes"} {
 		if res, err := http.Get(urls.Page + link); err != nil || res.StatusCode != http.StatusOK {
@@ -74,7 +78,7 @@ func TestDemo(t *testing.T) {
 	rewindDemo(t, p, urls)
 	sendToDemo(t, urls)
 	stream, _ := dragPrice(t, p)
-	operatorSeesHub(t, b, urls, stream)
+	t.Run("operator", func(t *testing.T) { operatorSeesHub(t, b, urls, stream) })
 	killWatched(t, p, urls.Directory)
 	signalPart(t, urls.Directory, "publisher", syscall.SIGSTOP)
 	p.Says(t, "Waiting for pictures")
