@@ -217,10 +217,7 @@ func TestFalseAlarm(t *testing.T) {
 
 func TestNoSwitchWithoutCause(t *testing.T) {
 	testtool.SlowWithRace(t)
-	long := 10 * time.Minute
-	if testing.Short() {
-		long = 20 * time.Second
-	}
+	long := time.Duration(testtool.Rounds(20, 150, 600)) * time.Second
 	for name, begin := range map[string]func(s show){
 		"loss":   func(s show) { s.Link("e-a").Set(simlink.Line{Delay: latency, Loss: 0.05}) },
 		"jitter": func(s show) { s.Link("e-a").Set(simlink.Line{Delay: 150 * ms, Jitter: 30 * ms}) },

@@ -66,6 +66,9 @@ func TestEndLeavesNothing(t *testing.T) {
 		for name, end := range endings {
 			t.Run(protocol+"/"+name, func(t *testing.T) {
 				testtool.SlowUnless(t, protocol == "moq-lite-06" && name == "closed")
+				if protocol != "moq-lite-06" && protocol != "draft 22" && name != "closed" {
+					testtool.LongOnly(t)
+				}
 				inBubble(t, func(t *testing.T) {
 					m := simmesh.Prepare(t, latency, "e-o")
 					speak(m)

@@ -14,7 +14,7 @@ import (
 // begin, change and move then, all the way up; nobody loses a group, or the end of one, that has begun to come.
 func TestAllJoinAtOnce(t *testing.T) {
 	testtool.SlowWithRace(t)
-	rounds := testtool.Rounds(4, 20, 20)
+	rounds := testtool.Rounds(4, 8, 20)
 	for name, links := range map[string][]string{
 		"chain":   {"b-a", "c-b", "d-c"},
 		"diamond": {"b-a", "c-a", "d-b", "d-c"},

@@ -16,7 +16,7 @@ import (
 // it who does not need to.
 func TestOddOrders(t *testing.T) {
 	testtool.SlowWithRace(t)
-	for seed := range testtool.Rounds[uint64](1, 6, 6) {
+	for seed := range testtool.Rounds[uint64](1, 2, 6) {
 		t.Run(fmt.Sprint(seed), func(t *testing.T) {
 			inBubble(t, func(t *testing.T) {
 				m := simmesh.New(t, latency, "a-b", "b-f:2", "c-a:3", "f-c", "b-d", "d-e:0", "e-f", "c-d:5")

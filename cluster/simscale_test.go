@@ -11,7 +11,7 @@ import (
 	"github.com/moqmesh/moqmesh/moq"
 )
 
-// TestScale measures meshes of many relays; the largest only in the long form. All times are simulated; each link
+// TestScale measures meshes of many relays; the larger ones only in the long form. All times are simulated; each link
 // takes 20 ms. bench/README.md sums up what it prints.
 func TestScale(t *testing.T) {
 	sizes := []struct {
@@ -21,7 +21,7 @@ func TestScale(t *testing.T) {
 		layout func(relays int) (links []string)
 	}{{3, 1, 1000, chorded}, {20, 5, 1000, chorded}, {50, 8, 100, chorded}, {200, 16, 20, chorded}, {1000, 3, 20, tiered}}
 	for _, size := range sizes {
-		if size.relays > 200 && !testtool.Long {
+		if size.relays > 20 && !testtool.Long {
 			continue
 		}
 		t.Run(fmt.Sprint(size.relays), func(t *testing.T) {

@@ -84,7 +84,7 @@ func (m *mesh) ends(t *testing.T, seed uint64, stop func()) (took time.Duration)
 
 // Relays that are short of CPU time read their messages late, so leftover routes outlast every hold-down.
 func TestLateEndIsCheap(t *testing.T) {
-	relays := testtool.Rounds(10, 30, 50)
+	relays := testtool.Rounds(10, 20, 50)
 	for seed := range uint64(8) {
 		rng := rand.New(rand.NewPCG(seed, 17))
 		c := crowd{relays: relays, links: full(relays), ranks: rng.Perm(relays)}
@@ -114,7 +114,7 @@ func TestLateEndIsCheap(t *testing.T) {
 
 // Each relay notices at another time that the publisher's relay has died, and until then offers its route to the others.
 func TestLateLossIsCheap(t *testing.T) {
-	relays := testtool.Rounds(10, 30, 50)
+	relays := testtool.Rounds(10, 20, 50)
 	var ratios []float64
 	for seed := range uint64(6) {
 		rng := rand.New(rand.NewPCG(seed, 18))

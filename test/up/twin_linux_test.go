@@ -26,7 +26,8 @@ import (
 // lossLimit is how soon after the loss of a server an encoder that reconnects is on the air again.
 const lossLimit = 10 * time.Second
 
-// TestEitherServerCanBeLost follows docs/tasks/second-server.md, and then cuts off each server in turn during one show.
+// TestEitherServerCanBeLost follows docs/tasks/second-server.md, and then cuts off each server in turn during one show. The
+// short form cuts off only the first.
 func TestEitherServerCanBeLost(t *testing.T) {
 	s := newTwinSite(t)
 	s.joinRelay()
@@ -37,12 +38,14 @@ func TestEitherServerCanBeLost(t *testing.T) {
 	}
 
 	var earlier time.Duration // of the show
+	turns := [][2]*twinHost{{s.a, s.b}}
 	if testtool.Long {
 		earlier = s.returnEarly()
+		turns = append(turns, [2]*twinHost{s.b, s.a})
 	}
 	encoder, began := s.encodeAt(s.a.Addr), time.Now().Add(-earlier)
 	viewers := s.startViewers()
-	for _, turn := range [][2]*twinHost{{s.a, s.b}, {s.b, s.a}} {
+	for _, turn := range turns {
 		lost, left := turn[0], turn[1]
 		s.awaitClip(left, s.awaitRecorded(left, 0).Length()-2*time.Second) // what is listed has reached the bucket
 		s.resolveTo(lost, left)

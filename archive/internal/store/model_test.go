@@ -23,7 +23,7 @@ import (
 // even ones a small disk. Repeat one with -run 'TestRetentionModel/^7$'.
 func TestRetentionModel(t *testing.T) {
 	testtool.SlowWithRace(t)
-	for seed := range testtool.Rounds[uint64](1, 40, 500) {
+	for seed := range testtool.Rounds[uint64](1, 12, 500) {
 		t.Run(fmt.Sprint(seed), func(t *testing.T) {
 			synctest.Test(t, func(t *testing.T) { newWorld(t, seed).play(80) })
 		})

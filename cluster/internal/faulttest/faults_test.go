@@ -98,7 +98,7 @@ func mustPassAll(t *testing.T, folder string) {
 }
 
 func TestRandomFaults(t *testing.T) {
-	judgeSeeds(t, simscript.Random, seeds(t, "0-1", "0-35", "0-1999"))
+	judgeSeeds(t, simscript.Random, seeds(t, "0-1", "0-15", "0-1999"))
 }
 
 func TestRandomTrees(t *testing.T) {

@@ -5,7 +5,6 @@
 package testtool
 
 import (
-	"flag"
 	"fmt"
 	"os"
 	"os/exec"
@@ -119,12 +118,11 @@ func SlowWithRace(t testing.TB) {
 }
 
 // TuneForSimulation is for the TestMain of a package whose tests run in simulated time. They make much garbage on a
-// small heap, and spend half of their CPU time waking other processors. So "make test", which keeps all processors busy
-// with packages, gives them one; the race detector and the longer tiers run them on all.
+// small heap, and spend half of their CPU time waking other processors. So "make test" and "make full", which keep all
+// processors busy with packages, give them one; the race detector and "make long" run them on all.
 func TuneForSimulation() {
-	flag.Parse()
 	debug.SetGCPercent(400)
-	if testing.Short() && !Race {
+	if !Long && !Race {
 		runtime.GOMAXPROCS(1)
 	}
 }

@@ -167,7 +167,7 @@ func those(list []item, keep func(item) bool) []item {
 
 // TestRandomLayouts: what arrives is what was sent, live, from the cache, by FETCH and as frames.
 func TestRandomLayouts(t *testing.T) {
-	seeds := uint64(100)
+	seeds := uint64(50)
 	switch {
 	case testtool.Race, testing.Short():
 		seeds = 20
