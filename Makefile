@@ -43,11 +43,11 @@ test: programs ## units, simulated meshes and one run of the real programs, in t
 	@{ $(TEST) -p $(AT_ONCE) -short $(or $(PKG),$(UNITS)); units=$$?; \
 		$(if $(PKG),,$(PROCESS_TEST) $(addprefix ./,$(AFTER_UNITS)) &&) exit $$units; } $(REPORT)
 
-full: programs ## the packages that "make test" shortens, in full
-	@$(TEST) -p $(AT_ONCE) -timeout 30m $(or $(PKG),$(SLOWEST) $(SHORTENED)) $(REPORT)
+full: programs ## the tests that "make test" skips or shortens, in full
+	@$(call pick,shortened) && $(TEST) $(PICKED) -p $(AT_ONCE) -timeout 30m $(or $(PKG),$(SLOWEST) $(SHORTENED)) $(REPORT)
 
-race: programs ## the concurrent packages of "make test" with the race detector; needs a C compiler
-	@$(WITH_CC); $(TEST) -p $(AT_ONCE) -race -short -timeout 30m $(or $(PKG),$(SLOWEST) $(CONCURRENT)) $(REPORT)
+race: programs ## the concurrent packages of "make test" with the race detector; needs a C compiler. SHARE=0/3 runs the first third
+	@$(WITH_CC); $(call pick,$(if $(SHARE),share $(SHARE))) && $(TEST) $(PICKED) -p $(AT_ONCE) -race -short -timeout 30m $(or $(PKG),$(SLOWEST) $(CONCURRENT)) $(REPORT)
 
 plain: ## connections with unmodified quic-go, which "go install" builds with
 	@export GOWORK=off; $(TEST) -p $(AT_ONCE) -short $(or $(PKG),./moq/client ./moq/transport $(addprefix ./moq/transport/,qmux socket websocket)) $(REPORT)

@@ -46,6 +46,9 @@ linter:
 # No result comes from Go's cache, and vetting is left to "make lint".
 TEST   = $(GO) test -json -count=1 -vet=off $(if $(RUN),-run '$(value RUN)')
 REPORT = | $(GO) run ./test/report $(if $(V),-v)
+# $(call pick,RULE) selects tests by a rule of test/pick, unless there is none or RUN selects them. PICKED passes them on.
+pick   = picked=$(if $(RUN),,$(if $1,$$($(GO) run ./test/pick $1)))
+PICKED = $${picked:+-run "$$picked"}
 # Process tests run one package at a time, because relays react to an overloaded machine as they would in production.
 PROCESS_TEST = $(TEST) -p 1 -parallel $(AT_ONCE) -timeout 40m
 
@@ -58,12 +61,16 @@ WITH_CC = export CGO_ENABLED=1 GORACE=atexit_sleep_ms=0 GOFLAGS="$$GOFLAGS $(UNW
 	type -P "$$($(GO) env CC)" >/dev/null || \
 	{ echo "skipped: a C compiler is missing: apt-get install gcc libc6-dev"; [[ $$MOQMESH_STRICT != 1 ]]; exit; }
 
+# test-build compiles what "make test" needs, without linking or running its tests.
+test-build: programs
+	@$(GO) list -test -export $(UNITS) >/dev/null
+
 # race-build compiles what "make race" needs, without linking or running it.
 race-build: $(QUIC)
 	@$(WITH_CC); $(GO) list -race -test -export $(SLOWEST) $(CONCURRENT) >/dev/null
 
 # Go starts packages in the order given, so the slowest go first.
-SLOWEST   := ./relay ./cluster ./control ./moq/client ./hls/internal/server
+SLOWEST   := ./cluster ./cluster/internal/faulttest ./moq/session/ietf ./relay ./control ./moq/client ./hls/internal/server
 # The additions to quic-go have their tests in the copy.
 ADDITIONS  = $(if $(QUIC),github.com/quic-go/quic-go $(addprefix github.com/quic-go/quic-go/internal/,ackhandler fastpath))
 UNITS      = $(SLOWEST) $(ADDITIONS) $$($(GO) list -e ./... | grep -v $(addprefix -e /,$(AFTER_UNITS)))
@@ -78,4 +85,4 @@ packages-with = $(or $(shell GOWORK=off $(GO) list -e -f '{{if or .TestGoFiles .
 	$(sort $(dir $(shell grep -rlE --include='*.go' --exclude-dir='.[a-z]*' --exclude-dir=node_modules '$1' $2)))), \
 	$(error found no package that matches $1))
 
-.PHONY: quick programs linter race-build
+.PHONY: quick programs linter test-build race-build
