@@ -45,7 +45,8 @@ func TestCopyTakesAController(t *testing.T) {
 	}
 	cmd := exec.CommandContext(t.Context(), "go", "run", "-mod=mod", ".")
 	cmd.Dir, cmd.Env = filepath.Join(dir, "program"), append(os.Environ(), "GOWORK=off", "QUIC_GO_DISABLE_RECEIVE_BUFFER_WARNING=true")
-	out, err := cmd.CombinedOutput()
+	cmd.Stderr = t.Output() // where the go command lists what it downloads
+	out, err := cmd.Output()
 	if want := strings.Repeat("received 1000000 true\n", 3) + "in use true\n"; err != nil || string(out) != want {
 		t.Errorf("the program says %v:\n%s\nwant\n%s", err, out, want)
 	}
