@@ -8,6 +8,7 @@ import (
 
 	"github.com/moqmesh/moqmesh/internal/test/testproc"
 	"github.com/moqmesh/moqmesh/internal/test/testrelay"
+	"github.com/moqmesh/moqmesh/internal/test/testtool"
 )
 
 // onlyWIP makes every relay of a mesh speak the one version with prices that 0.14.12 has. It
@@ -51,6 +52,9 @@ func TestMeshDraftPrices(t *testing.T) {
 		} {
 			for _, side := range []string{"dials", "is dialled"} {
 				t.Run(v+"/"+c.name+"/viewer "+side, func(t *testing.T) {
+					if side != "dials" && v != "moq-transport-22" {
+						testtool.LongOnly(t)
+					}
 					t.Parallel()
 					m := testrelay.StartMesh(t, square(side, testrelay.Plan{Speaks: v},
 						testrelay.Plan{Kind: c.middles, Speaks: v}, testrelay.Plan{Kind: c.viewer, Speaks: v}))

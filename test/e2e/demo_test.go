@@ -23,6 +23,7 @@ import (
 	"github.com/moqmesh/moqmesh/internal/test/testfleet"
 	"github.com/moqmesh/moqmesh/internal/test/testmedia"
 	"github.com/moqmesh/moqmesh/internal/test/testproc"
+	"github.com/moqmesh/moqmesh/internal/test/testtool"
 )
 
 // TestDemo runs the README's first command and watches its page: the picture moves, and the
@@ -77,8 +78,11 @@ func TestDemo(t *testing.T) {
 	p.Evaluate(t, publisher+`.stop()`, nil)
 	rewindDemo(t, p, urls)
 	sendToDemo(t, urls)
-	stream, _ := dragPrice(t, p)
-	t.Run("operator", func(t *testing.T) { operatorSeesHub(t, b, urls, stream) })
+	t.Run("price", func(t *testing.T) {
+		testtool.LongOnly(t) // TestCheapestTrees moves a tree in CI
+		stream, _ := dragPrice(t, p)
+		operatorSeesHub(t, b, urls, stream)
+	})
 	killWatched(t, p, urls.Directory)
 	signalPart(t, urls.Directory, "publisher", syscall.SIGSTOP)
 	p.Says(t, "Waiting for pictures")

@@ -20,11 +20,8 @@ import (
 // TestEndsAreCheap ends 100 broadcasts in a full mesh of real relays that share one core, or two: first their
 // publisher leaves, then their relay is killed. Each is compared with announcing them.
 func TestEndsAreCheap(t *testing.T) {
-	sizes := []int{8}
-	if testtool.Long {
-		sizes = []int{30, 50}
-	}
-	for _, size := range sizes {
+	testtool.LongOnly(t) // internal/route counts the messages in CI
+	for _, size := range []int{30, 50} {
 		t.Run(strconv.Itoa(size), func(t *testing.T) {
 			m := startFullMesh(t, size)
 			origin, others := m.Sorted()[0], m.Sorted()[1:]

@@ -28,13 +28,13 @@ type event struct {
 var events = map[string]event{
 	"reload":  {happen: reload, harmless: true},
 	"backup":  {happen: func(y *year) { y.takeBackup(pick(y.random, true, false)) }, harmless: true},
-	"renewal": {happen: failRenewal, harmless: true},
 	"upgrade": {happen: upgrade},
 	"kill":    {happen: killPart},
-	"hang":    {happen: hangPart},
-	"disk":    {happen: fillDisk},
 	"loss":    {happen: loseMachine},
 
+	"renewal": {happen: failRenewal, harmless: true, longOnly: true},
+	"hang":    {happen: hangPart, longOnly: true},
+	"disk":    {happen: fillDisk, longOnly: true},
 	"typo":    {happen: reloadWithTypo, harmless: true, longOnly: true},
 	"broken":  {happen: breakProgram, longOnly: true},
 	"expiry":  {happen: letCertificateExpire, longOnly: true},
