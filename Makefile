@@ -43,10 +43,10 @@ test: programs ## units, simulated meshes and one run of the real programs, in t
 	@{ $(TEST) -p $(AT_ONCE) -short $(or $(PKG),$(UNITS)); units=$$?; \
 		$(if $(PKG),,$(PROCESS_TEST) $(addprefix ./,$(AFTER_UNITS)) &&) exit $$units; } $(REPORT)
 
-full: programs ## the tests that "make test" skips or shortens, in full
-	@$(call pick,shortened) && $(TEST) $(PICKED) -p $(AT_ONCE) -timeout 30m $(or $(PKG),$(SLOWEST) $(SHORTENED)) $(REPORT)
+full: programs ## the tests that "make test" skips or shortens, in full; PART=simulated and PART=others split them
+	@$(call pick,shortened) && $(TEST) $(PICKED) -p $(AT_ONCE) -timeout 30m $(or $(PKG),$(FULL_$(or $(PART),all)),$(error PART is simulated or others)) $(REPORT)
 
-race: programs ## the concurrent packages of "make test" with the race detector; needs a C compiler. SHARE=0/3 runs the first third
+race: programs ## the concurrent packages of "make test" with the race detector; needs a C compiler. SHARE=0/6 runs the first sixth
 	@$(WITH_CC); $(call pick,$(if $(SHARE),share $(SHARE))) && $(TEST) $(PICKED) -p $(AT_ONCE) -race -short -timeout 30m $(or $(PKG),$(SLOWEST) $(CONCURRENT)) $(REPORT)
 
 plain: ## connections with unmodified quic-go, which "go install" builds with

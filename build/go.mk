@@ -80,6 +80,11 @@ AFTER_UNITS := test/smoke test/programs
 SHORTENED  = $(call packages-with,testtool\.(Slow|SlowUnless|Rounds)\b|testing\.Short,.)
 CONCURRENT = $(ADDITIONS) $(call packages-with,^[[:space:]]*go [a-z]|\.Go\b,$(addprefix ./,archive bench cluster cmd control hls ingest internal meter moq relay transcode))
 
+# The parts of "make full". The simulated packages never wait for real time, so they pass however little CPU time they get.
+FULL_all       = $(SLOWEST) $(SHORTENED)
+FULL_simulated = ./cluster ./cluster/internal/faulttest ./moq/session/ietf ./internal/route
+FULL_others    = $(filter-out $(FULL_simulated) $(FULL_simulated:./%=github.com/moqmesh/moqmesh/%),$(FULL_all))
+
 # $(call packages-with,REGEXP,FOLDERS) lists the packages that have tests, and a Go file that matches.
 packages-with = $(or $(shell GOWORK=off $(GO) list -e -f '{{if or .TestGoFiles .XTestGoFiles}}{{.ImportPath}}{{end}}' \
 	$(sort $(dir $(shell grep -rlE --include='*.go' --exclude-dir='.[a-z]*' --exclude-dir=node_modules '$1' $2)))), \
