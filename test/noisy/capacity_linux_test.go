@@ -10,10 +10,12 @@ import (
 )
 
 // TestEightStreams runs what the manual promises for 1 GiB: eight recorded streams of 8 Mbit/s, each with an HLS viewer and
-// two MoQ viewers, for ten minutes.
+// two MoQ viewers. The short form lasts until every cache is full, and the long form for ten minutes.
 func TestEightStreams(t *testing.T) {
-	testtool.LongOnly(t) // TestNoisyNeighbours has the same server in CI
-	const groups = 300
+	groups := int64(17)
+	if testtool.Long {
+		groups = 300
+	}
 	video := encodeClip(t, 8_000_000)
 	s := startServer(t, "")
 	a := s.addAccount(t, "studio")

@@ -27,15 +27,19 @@ import (
 // TestTranscoderCost measures the latency and CPU time that a worker adds, and how soon another replaces it. Publisher and
 // workers are at one relay, the viewers of source and rendition at the next.
 func TestTranscoderCost(t *testing.T) {
-	testtool.LongOnly(t) // TestTranscoderPool replaces a worker in CI
 	for _, c := range []struct{ name, source, step string }{
 		{"720p to 240p", "s=1280x720:r=30 -b:v 3M -bf 0", "240p:400k"},
 		{"1080p to 720p", "s=1920x1080:r=30 -b:v 6M -bf 0", "720p:2500k"},
 		{"1080p with B-frames to 480p", "s=1920x1080:r=30 -b:v 6M -bf 2", "480p:1000k"},
 	} {
 		t.Run(c.name, func(t *testing.T) {
-			const rounds = 5
+			rounds := 5
 			large := strings.HasPrefix(c.name, "1080p")
+			if large {
+				testtool.LongOnly(t)
+			} else if !testtool.Long {
+				rounds = 3
+			}
 			m := testrelay.NewMesh(t, map[string]testrelay.Plan{"origin": {}, "edge": {Dials: []string{"origin"}}})
 			origin := m["origin"]
 			origin.Insiders = append(origin.Insiders, "127.0.0.1")
