@@ -80,7 +80,7 @@ AFTER_UNITS := test/smoke test/programs
 SHORTENED  = $(call packages-with,testtool\.(Slow|SlowUnless|Rounds)\b|testing\.Short,.)
 CONCURRENT = $(ADDITIONS) $(call packages-with,^[[:space:]]*go [a-z]|\.Go\b,$(addprefix ./,archive bench cluster cmd control hls ingest internal meter moq relay transcode))
 
-# The parts of "make full". The simulated packages never wait for real time, so they pass however little CPU time they get.
+# The parts of "make full". The results of the simulated packages do not depend on real time, so they can run at a low priority.
 FULL_all       = $(SLOWEST) $(SHORTENED)
 FULL_simulated = ./cluster ./cluster/internal/faulttest ./moq/session/ietf ./internal/route
 FULL_others    = $(filter-out $(FULL_simulated) $(FULL_simulated:./%=github.com/moqmesh/moqmesh/%),$(FULL_all))
