@@ -20,7 +20,7 @@ import (
 // gets the client's address in X-Forwarded-For, whatever the client has put there. If it does not answer, the client
 // gets the status 502 and the text down. If its connection is evicted meanwhile, it gets 503 and the reason.
 func Forward(path string, target *url.URL, down string) http.Handler {
-	return withShortQueues(&httputil.ReverseProxy{
+	proxy := withShortQueues(&httputil.ReverseProxy{
 		Rewrite: func(r *httputil.ProxyRequest) { rewrite(r, path, target) },
 		Transport: &http.Transport{
 			DisableCompression: true, MaxIdleConnsPerHost: 1024,
@@ -30,6 +30,12 @@ func Forward(path string, target *url.URL, down string) http.Handler {
 		FlushInterval: -1, // parts of Low-Latency HLS must not wait in a buffer
 		ErrorHandler:  func(w http.ResponseWriter, r *http.Request, _ error) { refuse(w, r, down) },
 		ErrorLog:      log.New(io.Discard, "", 0), // it would have a line for each client that leaves early
+	})
+	return http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
+		// By default, a server of HTTP/1 closes the request's body when the response begins. If the transport still reads that
+		// body, it fails and cuts off the response. HTTP/2 is always full duplex.
+		_ = http.NewResponseController(w).EnableFullDuplex()
+		proxy.ServeHTTP(w, r)
 	})
 }
 
