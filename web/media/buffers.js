@@ -230,8 +230,8 @@ export class Buffers {
   #watch() {
     this.#video.requestVideoFrameCallback?.((_, { mediaTime }) => {
       if (this.#over) return;
+      this.#watch(); // first, because Chromium does not report a frame that appears while no callback is requested
       this.#shown(mediaTime * 1000);
-      this.#watch();
     });
   }
 
