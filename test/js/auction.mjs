@@ -33,17 +33,19 @@ export function sell() {
 	publisher.publish("camera");
 }
 
-/** Notes when each frame and each line of the list has appeared, in window.seen. */
+/** Notes in window.seen when each frame and each line of the list has appeared: by the clock, and by the count of the page's
+ * refreshes during playback. */
 export function watch() {
 	const player = window.player = document.querySelector("moq-player");
 	const row = new OffscreenCanvas(BITS, 1).getContext("2d", { willReadFrequently: true });
 	row.imageSmoothingEnabled = false;
+	let refresh = 0; // the next one
 	const forget = () => { window.seen = { frames: [], lines: [] }; };
 	forget();
 	player.addEventListener("seeking", forget);
 	new MutationObserver((changes) => {
 		for (const { textContent: text } of changes.flatMap(({ addedNodes }) => [...addedNodes])) {
-			window.seen.lines.push({ text, at: performance.now() });
+			window.seen.lines.push({ text, at: performance.now(), refresh });
 		}
 	}).observe(document.querySelector("ul"), { childList: true });
 	const look = () => { // after the player's own callback, which was there first
@@ -53,7 +55,8 @@ export function watch() {
 		row.drawImage(screen, 0, 0, BITS, 1);
 		const { data } = row.getImageData(0, 0, BITS, 1), { frames } = window.seen;
 		const number = Array.from({ length: BITS }, (_, i) => (data[4 * i] > 127 ? 1 << i : 0)).reduce((a, b) => a + b);
-		if (number !== frames.at(-1)?.number) frames.push({ number, at, mediaTime: player.mediaTime });
+		if (number !== frames.at(-1)?.number) frames.push({ number, at, refresh, mediaTime: player.mediaTime });
+		if (!player.paused) refresh++;
 	};
 	look();
 }

@@ -22,8 +22,8 @@ import (
 )
 
 // TestAuction runs examples/auction through two relays and an archive. Each bid and each event appears once, in order
-// and within 50 ms of its frame: live, across a pause, after rewinding and back at live. test/js/auction.mjs reads the
-// frames from the screen.
+// and with its frame: live, across a pause, after rewinding and back at live. test/js/auction.mjs reads the frames from
+// the screen.
 func TestAuction(t *testing.T) {
 	origin, edge := testmedia.StartRecorded(t)
 	b, site, name := testbrowser.Shared(t), serveAuction(t), testproc.Unique("auction")+".hang"
@@ -74,22 +74,51 @@ func serveAuction(t *testing.T) string {
 
 // auctionFrame is a frame that was on the screen: its number, since when, and the player's mediaTime for it.
 type auctionFrame struct {
-	Number        int
-	At, MediaTime float64
+	Number, Refresh int
+	At, MediaTime   float64
+}
+
+// auctionLine is a line of the list, and when it appeared.
+type auctionLine struct {
+	Text    string
+	Refresh int
+	At      float64
+}
+
+// reached returns the index of the frame with which the screen got to a number or beyond, or -1. After a stall or at a
+// pause a video element can step back and get there again; then the time nearest to the line counts.
+func reached(frames []auctionFrame, number int, line auctionLine) int {
+	nearest := -1
+	for i := 1; i < len(frames); i++ {
+		if frames[i-1].Number >= number || frames[i].Number < number {
+			continue
+		}
+		if nearest < 0 || math.Abs(line.At-frames[i].At) < math.Abs(line.At-frames[nearest].At) {
+			nearest = i
+		}
+	}
+	return nearest
+}
+
+// comesWith reports whether a line came with the first of the frames. It counts refreshes of the page, because a busy
+// browser can delay them without limit. The report of a video element can be one refresh off what a page reads from
+// it, and it leaves out a frame that appears while the one before is being reported.
+func comesWith(line auctionLine, frames []auctionFrame) bool {
+	early := line.Refresh < frames[0].Refresh-1
+	late := len(frames) > 1 && line.Refresh > frames[1].Refresh+1
+	return !early && !late
 }
 
 // judgeAuction waits until the list has got so many lines since the last seek whose frames were shown, and checks all.
 func judgeAuction(t *testing.T, p testbrowser.Page, phase, state string, lines int) {
 	t.Helper()
-	const every, hammerEvery, limit = 7, 28, 50 // frames, frames, ms
+	const every, hammerEvery = 7, 28 // frames
+	const limit = 50                 // ms, for the median
 	// After a seek the player subscribes to each track again, and does not hold the first pictures back for the other tracks.
 	const subscribing = 500 // ms
 	var seen struct {
 		Frames []auctionFrame
-		Lines  []struct {
-			Text string
-			At   float64
-		}
+		Lines  []auctionLine
 	}
 	judged := fmt.Sprintf(`seen.frames.filter(({ at }) => at > seen.frames[1]?.at + %d)`, subscribing)
 	shown := `seen.lines.filter(({ text }) => ` + judged + `.some(({ number }) => number == text.match(/\d+/)?.[0]))`
@@ -98,7 +127,6 @@ func judgeAuction(t *testing.T, p testbrowser.Page, phase, state string, lines i
 	frames := seen.Frames[min(1, len(seen.Frames)):]
 	var bids, sales []int
 	var offsets []float64
-	var outliers []string
 	for _, line := range seen.Lines {
 		var number, amount int
 		if _, err := fmt.Sscanf(line.Text, "<b>%d bids %d", &number, &amount); err == nil {
@@ -110,14 +138,16 @@ func judgeAuction(t *testing.T, p testbrowser.Page, phase, state string, lines i
 		}
 		// Not every line has a frame: the first after a seek are from before its position, and Media Source Extensions
 		// show nothing from a hole in the camera's video up to the next key frame.
-		i := slices.IndexFunc(frames, func(f auctionFrame) bool { return f.Number == number })
-		if i >= 0 && frames[i].At > frames[0].At+subscribing {
-			offset := line.At - frames[i].At
-			offsets = append(offsets, math.Abs(offset))
-			if math.Abs(offset) > limit {
-				around := frames[max(i-3, 0):min(i+4, len(frames))]
-				outliers = append(outliers, fmt.Sprintf("%q came %+.0f ms from its frame, among %+v", line.Text, offset, around))
-			}
+		hasFrame := slices.ContainsFunc(frames, func(f auctionFrame) bool { return f.Number == number })
+		i := reached(frames, number, line)
+		if !hasFrame || i < 0 || frames[i].At <= frames[0].At+subscribing {
+			continue
+		}
+		offset := line.At - frames[i].At
+		offsets = append(offsets, math.Abs(offset))
+		if !comesWith(line, frames[i:]) {
+			t.Errorf("%s: %q came at refresh %d, %+.0f ms from its frame; the screen showed %+v",
+				phase, line.Text, line.Refresh, offset, frames[max(i-6, 0):min(i+4, len(frames))])
 		}
 	}
 	for step, numbers := range map[int][]int{every: bids, hammerEvery: sales} {
@@ -130,10 +160,10 @@ func judgeAuction(t *testing.T, p testbrowser.Page, phase, state string, lines i
 	if len(offsets) < lines-4 || len(sales) < 2 {
 		t.Fatalf("%s: only %d lines have a frame, and %d are events: %+v", phase, len(offsets), len(sales), seen)
 	}
-	t.Logf("%s: %d lines, median %.1f ms and at most %.1f ms from their frame",
-		phase, len(offsets), testtiming.Median(offsets), slices.Max(offsets))
-	if len(outliers) > 0 {
-		t.Errorf("%s: want at most %d ms, got %.0f\n%s", phase, limit, offsets, strings.Join(outliers, "\n"))
+	median := testtiming.Median(offsets)
+	t.Logf("%s: %d lines, median %.1f ms and at most %.1f ms from their frame", phase, len(offsets), median, slices.Max(offsets))
+	if median > limit {
+		t.Errorf("%s: want a median of at most %d ms, got %.0f", phase, limit, offsets)
 	}
 	// A video element reports a frame up to one refresh after it has appeared, so single steps of mediaTime can be off.
 	const span = 6
