@@ -174,6 +174,24 @@ var cases = []struct {
 		at(s.session).WaitedMs, s.session.Samples[faulty+1].WaitedMs = 2000, 5000
 		s.session.Samples, s.player.Samples = s.session.Samples[:faulty+2], s.player.Samples[:faulty]
 	}, "good", "good"},
+	{"the same, with a timeout before the relay has looked at the session again", func(s *scene) {
+		s.fallSilent(189, 0)
+	}, "good", "good"},
+	{"the same, with a timeout between two looks", func(s *scene) { s.fallSilent(1381, 1000) }, "good", "good"},
+	{"the same, with a connection that recovers before the viewer leaves", func(s *scene) {
+		s.fallSilent(3000, 500)
+	}, "good", "viewer_connection"},
+	{"a viewer without reports who leaves just after a poor connection", func(s *scene) {
+		s.fallSilent(189, 0)
+		s.player.Samples, s.session.Samples[faulty+1].WaitedMs = nil, 2000
+	}, "good", "viewer_connection"},
+	{"a viewer without reports who has seen the encoder stall, and later closes the laptop", func(s *scene) {
+		freeze(s.ingest, s.origin, s.edge)
+		silence := s.session.Samples[intervals-1]
+		silence.WaitedMs = 5000
+		s.session.Samples = s.session.Samples[:intervals-1]
+		s.session.Samples, s.player.Samples = []evidence.Sample{s.session.Total(), silence}, nil // as it is stored
+	}, "encoder ingest-7", "encoder ingest-7"},
 	{"a device that freezes with media in its buffer", func(s *scene) {
 		freeze(s.player)
 		at(s.player).BufferedStallMs, at(s.session).WaitedMs = 3000, 1000

@@ -124,6 +124,15 @@ func (s *scene) restartPublisher(pause int) {
 	s.origin.Samples[faulty-1].Switch = evidence.Finished
 }
 
+// fallSilent has the viewer vanish in the faulty interval. After the next, the session ends with a sample of so many milliseconds.
+func (s *scene) fallSilent(length, waited int64) {
+	at(s.session).WaitedMs, s.session.Samples[faulty+1].WaitedMs = 4000, 5000
+	at(s.session).From-- // a relay's intervals differ a little
+	last := &s.session.Samples[faulty+2]
+	last.To, last.WaitedMs = last.From+length, waited
+	s.session.Samples, s.player.Samples = s.session.Samples[:faulty+3], s.player.Samples[:faulty]
+}
+
 // watchHLS has the viewer watch in an HLS player, and returns the series of the HLS server.
 func (s *scene) watchHLS() *evidence.Series {
 	s.session.Samples, s.player.Transport = nil, "hls"

@@ -15,6 +15,9 @@ const (
 	hlsLagMs = 10_000
 	// frameMs is what a dropped frame is taken to cost.
 	frameMs = 33
+	// uncountedWaitMs is how much of a wait the last sample of a session can lack. A relay counts waits when it polls, once
+	// in [evidence.JitterBuffer] or on a busy machine in twice that, and a session ends between two polls.
+	uncountedWaitMs = int64(2 * evidence.JitterBuffer / time.Millisecond)
 )
 
 // transportHLS is the [evidence.Series.Transport] of a player that plays HLS.
@@ -117,22 +120,29 @@ func (v viewer) sessionFaults(s *evidence.Series, in span) []fault {
 // presentUntil returns until when a session had its viewer. One that falls silent and never returns has left, as by closing a
 // laptop. The last samples of an open session may still be on their way.
 func (v viewer) presentUntil(s *evidence.Series) int64 {
-	last := len(s.Samples) - 1
-	end := s.Samples[last].To
+	end := finalSample(s).To
 	if !s.Ended {
 		return end + Settle.Milliseconds()
 	}
 	if measured(slices.Concat(v.sessions, v.players), span{end + slackMs, end + Margin.Milliseconds()}) {
 		return end
 	}
-	first := last + 1
-	for first > 0 && s.Samples[first-1].WaitedMs >= s.Samples[first-1].LengthMs()*9/10 {
+	return silentSince(s)
+}
+
+// silentSince returns from when the data of a session waited nearly all the time until its end, or else that end.
+func silentSince(s *evidence.Series) int64 {
+	first, uncounted := len(s.Samples), uncountedWaitMs
+	for first > 0 && s.Samples[first-1].WaitedMs >= (s.Samples[first-1].LengthMs()-uncounted)*9/10 {
+		first, uncounted = first-1, 0
+	}
+	if sum(s.Samples[first:]).WaitedMs == 0 {
+		return finalSample(s).To
+	}
+	if first > 0 && s.Samples[first-1].WaitedMs > 0 { // the silence began within that sample
 		first--
 	}
-	if first > last {
-		return end
-	}
-	return s.Samples[max(0, first-1)].From // the silence began within this sample
+	return s.Samples[first].From
 }
 
 // sessionHarm returns for how long a relay could not deliver to a viewer.
