@@ -174,11 +174,11 @@ var cases = []struct {
 		at(s.session).WaitedMs, s.session.Samples[faulty+1].WaitedMs = 2000, 5000
 		s.session.Samples, s.player.Samples = s.session.Samples[:faulty+2], s.player.Samples[:faulty]
 	}, "good", "good"},
-	{"the same, with a timeout before the relay has looked at the session again", func(s *scene) {
+	{"a vanished viewer whose session times out before the relay's next poll", func(s *scene) {
 		s.fallSilent(189, 0)
 	}, "good", "good"},
-	{"the same, with a timeout between two looks", func(s *scene) { s.fallSilent(1381, 1000) }, "good", "good"},
-	{"the same, with a connection that recovers before the viewer leaves", func(s *scene) {
+	{"a vanished viewer whose session times out between two polls", func(s *scene) { s.fallSilent(1381, 1000) }, "good", "good"},
+	{"a silent connection that recovers before the viewer leaves", func(s *scene) {
 		s.fallSilent(3000, 500)
 	}, "good", "viewer_connection"},
 	{"a viewer without reports who leaves just after a poor connection", func(s *scene) {

@@ -124,7 +124,8 @@ func (s *scene) restartPublisher(pause int) {
 	s.origin.Samples[faulty-1].Switch = evidence.Finished
 }
 
-// fallSilent has the viewer vanish in the faulty interval. After the next, the session ends with a sample of so many milliseconds.
+// fallSilent has the viewer vanish in the faulty interval. Its session lasts one more interval, and ends with a sample
+// of the given length and wait, in milliseconds.
 func (s *scene) fallSilent(length, waited int64) {
 	at(s.session).WaitedMs, s.session.Samples[faulty+1].WaitedMs = 4000, 5000
 	at(s.session).From-- // a relay's intervals differ a little
