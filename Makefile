@@ -5,7 +5,7 @@
 include build/go.mk
 
 FUZZTIME   ?= 20s
-BASELINE   ?= a85475f
+BASELINE   ?= 433857a
 GORELEASER ?= $(GO) run github.com/goreleaser/goreleaser/v2@v2.20.7
 # AT_ONCE is how many packages or process tests run together: three for each processor, since they often wait.
 AT_ONCE    ?= $(shell echo $$(($$(getconf _NPROCESSORS_ONLN) * 3)))

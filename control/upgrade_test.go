@@ -9,6 +9,7 @@ import (
 	"slices"
 	"strings"
 	"testing"
+	"testing/synctest"
 	"time"
 
 	"github.com/google/go-cmp/cmp"
@@ -34,6 +35,10 @@ type firstAnswers struct {
 
 	// From schema 23 on.
 	Joined []string // the ids of relays that have joined
+
+	// From schema 35 on.
+	At        time.Time
+	Responses map[string]object // to an operator at that time, by path
 }
 
 // moveToNow shifts all times in a store so that its last token was issued now.
@@ -64,7 +69,7 @@ func moveToNow(t *testing.T, at string) (by time.Duration) {
 // TestReleasedStores: with the store of each release this API gives the same responses, and relays accept the issued
 // tokens.
 func TestReleasedStores(t *testing.T) {
-	for _, schema := range []string{"schema-1", "schema-9", "schema-17", "schema-23"} {
+	for _, schema := range []string{"schema-1", "schema-9", "schema-17", "schema-23", "schema-35"} {
 		t.Run(schema, func(t *testing.T) { testReleasedStore(t, "internal/store/testdata/"+schema+"/") })
 	}
 }
@@ -187,4 +192,33 @@ func (i *instance) relaysAsFirst(had firstAnswers, then time.Time) {
 	if _, _, err := relay.Verify(then, had.Closed.Token); !errors.As(err, &refused) || refused.Code != token.Closed {
 		i.t.Errorf("the token that was closed: %v", err)
 	}
+}
+
+// TestReleasedAnswers opens the store of 0.5.0 at the time when it was written, before its evidence and receipts have
+// expired. Prices, timelines, a viewer's diagnosis, the plan of trees and the answer to a repeated call are as they were.
+func TestReleasedAnswers(t *testing.T) {
+	const dir = "internal/store/testdata/schema-35/"
+	had := golden.JSON[firstAnswers](t, dir+"expected.json")
+	synctest.Test(t, func(t *testing.T) {
+		time.Sleep(time.Until(had.At))
+		cfg := fleetSettings(t)
+		cfg.FleetFile = write(t, "fleet.json", golden.Read(t, dir+"fleet.json"))
+		cfg.Store = write(t, "released.db", string(golden.Gunzip(t, dir+"control.db.gz")))
+		i := startStepped(t, cfg)
+		err := i.s.planning.Load(t.Context())
+		if err != nil || i.s.planning.Status().Issued == nil || strings.Contains(i.log.String(), "cannot be used") {
+			t.Errorf("the saved plan is not in force: %v\n%s", err, i.log)
+		}
+		again := i.call("POST", "/v1/accounts/"+had.Scopes["a"]+"/keys", testOperator, `{"name":"web site"}`, "Idempotency-Key", "second-key")
+		if got := read[struct{ Key string }](again.want(201)); got.Key != had.SecondKey {
+			t.Errorf("the repeated call made the key %s, want %s", got.Key, had.SecondKey)
+		}
+		for path, want := range had.Responses {
+			delete(want, "from") // the period that is judged ends at the moment of the request
+			delete(want, "to")
+			if diff := cmp.Diff(want, read[object](i.call("GET", path, testOperator, "").want(200)), golden.AddedFields); diff != "" {
+				t.Errorf("GET %s (-then +now):\n%s", path, diff)
+			}
+		}
+	})
 }

@@ -11,6 +11,7 @@ import (
 	"os"
 	"os/exec"
 	"path/filepath"
+	"regexp"
 	"strings"
 	"testing"
 
@@ -46,7 +47,23 @@ func TestReleasedArchives(t *testing.T) {
 					t.Errorf("%s has other bytes: %v", path, err)
 				}
 			}
+			if release := filepath.Base(dir); release != "archive-ca913fe" && release != "archive-a85475f" { // which recorded no events
+				expectTimeline(t, "http://"+at["hls"]+"/tn_a/show.hang/.rewind/", golden.Read(t, filepath.Join(dir, "timeline.m3u8")))
+			}
 		})
+	}
+}
+
+// expectTimeline compares the video playlist of a recording with an earlier one: its runs, segments and timed events.
+func expectTimeline(t *testing.T, recording, then string) {
+	t.Helper()
+	index, err := download(recording + "index.m3u8")
+	if err != nil {
+		t.Fatal(err)
+	}
+	now, err := download(recording + string(regexp.MustCompile(`(?m)^[^#\n].*video.*`).Find(index)))
+	if diff := cmp.Diff(then, string(now)); diff != "" {
+		t.Errorf("the timeline's playlist (-then +now): %v\n%s", err, diff)
 	}
 }
 

@@ -32,8 +32,8 @@ type releasedState struct {
 	Responses map[string]any `json:"responses"` // the API's responses to the first account, by path
 }
 
-// TestReleasedStateFolders starts "moqmesh up" on the folder of each release: as it is, restored from a backup, and moved to
-// PostgreSQL, in the long form also to a bucket. It keeps its settings, keys, usage and recording.
+// TestReleasedStateFolders starts "moqmesh up" on the folder of each release: as it is, restored from today's backup and from
+// the release's own, and moved to PostgreSQL, in the long form also to a bucket. It keeps its settings, keys, usage and recordings.
 func TestReleasedStateFolders(t *testing.T) {
 	t.Parallel()
 	archives, err := filepath.Glob(filepath.Join(promised, "state-*", "folder.tar.gz"))
@@ -42,11 +42,15 @@ func TestReleasedStateFolders(t *testing.T) {
 	}
 	for _, archive := range archives {
 		dir := filepath.Dir(archive)
-		for way, prepare := range map[string]func(*testing.T, string) string{
+		ways := map[string]func(*testing.T, string) string{
 			"as it is": func(_ *testing.T, folder string) string { return folder },
 			"restored": func(t *testing.T, folder string) string { return throughBackup(t, folder) },
 			"moved":    moveAndRestore,
-		} {
+		}
+		if filepath.Base(dir) != "state-a85475f" { // which had no backups
+			ways["its backup"] = func(t *testing.T, _ string) string { return restore(t, filepath.Join(dir, "backup.tar.gz")) }
+		}
+		for way, prepare := range ways {
 			t.Run(filepath.Base(dir)+"/"+way, func(t *testing.T) {
 				folder := t.TempDir()
 				testproc.Run(t, "tar", exec.Command(testproc.Tool(t, "tar"), "-xzf", archive, "-C", folder))
@@ -80,13 +84,19 @@ func runOnFolder(t *testing.T, folder string, args ...string) {
 
 // throughBackup returns a new folder with the content of one that it deletes.
 func throughBackup(t *testing.T, folder string, restoreFlags ...string) (restored string) {
-	file, restored := filepath.Join(t.TempDir(), "backup.tar.gz"), filepath.Join(t.TempDir(), "restored")
+	file := filepath.Join(t.TempDir(), "backup.tar.gz")
 	runOnFolder(t, folder, "backup", file, "--recordings")
 	if err := os.RemoveAll(folder); err != nil {
 		t.Fatal(err)
 	}
-	runOnFolder(t, restored, append([]string{"restore", file}, restoreFlags...)...)
-	return restored
+	return restore(t, file, restoreFlags...)
+}
+
+// restore returns a new folder with the content of a backup.
+func restore(t *testing.T, file string, flags ...string) (folder string) {
+	folder = filepath.Join(t.TempDir(), "restored")
+	runOnFolder(t, folder, append([]string{"restore", file}, flags...)...)
+	return folder
 }
 
 // moveAndRestore moves a stopped server. It then restores it twice: beside its database, and into an empty one.
@@ -130,7 +140,14 @@ func expectReleasedState(t *testing.T, then releasedState, output string) {
 	if _, err := encoder.Post(t.Context(), "/v1/tokens/ingest", []byte("{}"), testproc.Timeout); err != nil {
 		t.Errorf("the stream key: %v", err)
 	}
-	awaitClip(t, &controlapi.Client{Base: base, Key: server.AccountKey}, server.Stream)
+	account := &controlapi.Client{Base: base, Key: server.AccountKey}
+	recordings, err := account.Recordings(t.Context(), "", server.Stream)
+	if err != nil || len(recordings) == 0 {
+		t.Fatalf("recordings: %v, %v; want some", recordings, err)
+	}
+	for _, r := range recordings {
+		awaitClip(t, account, r.ID)
+	}
 }
 
 // startUp runs "moqmesh up" on a state folder, and returns the file with its summary.
@@ -146,14 +163,10 @@ func startUp(t *testing.T, folder string) (output string) {
 	return output
 }
 
-// awaitClip waits until the only recording of a stream can be downloaded with video and audio.
-func awaitClip(t *testing.T, api *controlapi.Client, stream string) {
+// awaitClip waits until a recording can be downloaded with video and audio.
+func awaitClip(t *testing.T, api *controlapi.Client, recording string) {
 	t.Helper()
-	recordings, err := api.Recordings(t.Context(), "", stream)
-	if err != nil || len(recordings) != 1 {
-		t.Fatalf("recordings: %v, %v; want one", recordings, err)
-	}
-	path := "/v1/recordings/" + recordings[0].ID + "/clip"
+	path := "/v1/recordings/" + recording + "/clip"
 	testproc.Eventually(t, "a clip", func() error {
 		var clip struct{ URL string }
 		if _, err := api.Change(t.Context(), "POST", path, controlapi.Fields{}, &clip); err != nil {

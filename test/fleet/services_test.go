@@ -53,17 +53,3 @@ func servicesFollow(f *testfleet.Fleet, scope string) error {
 	}
 	return nil
 }
-
-// upgradeServiceFirst upgrades in the wrong order. The service says so, and catches up once the API has been upgraded.
-func upgradeServiceFirst(t *testing.T, source, released string) {
-	f := testfleet.NewFromExamples(t, source)
-	today := f.Bin
-	f.Bin = released
-	f.Start(t, f.Control)
-	f.Bin = today
-	ingest := testproc.Start(t, "ingest", f.Ingest.Command(t))
-	ingest.AwaitLog(t, "the control API is older than this service: upgrade the API first")
-	testproc.Terminate(t, f.Control.Process)
-	f.Start(t, f.Control)
-	ingest.AwaitLog(t, "works again")
-}

@@ -6,58 +6,53 @@ import (
 	"fmt"
 	"os"
 	"os/exec"
+	"regexp"
 	"testing"
 	"time"
 
+	"github.com/moqmesh/moqmesh/internal/test/golden"
 	"github.com/moqmesh/moqmesh/internal/test/testfleet"
 	"github.com/moqmesh/moqmesh/internal/test/testproc"
 	"github.com/moqmesh/moqmesh/internal/test/testrelay"
 	"github.com/moqmesh/moqmesh/internal/test/testtool"
 )
 
-// TestUpgrade replaces the programs of a fleet that a release has set up, in either order. Its files stay as
+// TestUpgrade replaces the programs of a fleet that the last release has set up, in either order. Its files stay as
 // they are, and so do a publisher and a viewer at each edge, which are programs of that release.
 func TestUpgrade(t *testing.T) {
 	t.Parallel()
-	releases := []string{"a85475f"}
-	if testtool.Long {
-		releases = append(releases, "ca913fe", "991beaa", "2cab715")
-	}
-	for _, release := range releases {
-		t.Run(release, func(t *testing.T) { upgradeFrom(t, release) })
-	}
-}
-
-func upgradeFrom(t *testing.T, release string) {
-	source, bin := testproc.BuildCommit(t, release, "./cmd/...")
-	reports := "taken taken"
-	if release == "991beaa" || release == "2cab715" { // they take no reports of stalls
-		reports = "400 taken"
-	}
+	source, bin := testproc.BuildCommit(t, lastRelease(t), "./cmd/...")
 	cell, wait := testproc.SideBySide(t, 2)
 	defer wait()
-	if release == "a85475f" { // the first whose services report
-		cell("services", func(t *testing.T) { upgradeServices(t, bin) })
-		cell("a service first", func(t *testing.T) { upgradeServiceFirst(t, source, bin) })
-	}
+	cell("services", func(t *testing.T) { upgradeServices(t, bin) })
 	for name, steps := range map[string][]func(*upgrade, *testing.T){
 		"relays first": {(*upgrade).replaceRelays, (*upgrade).replaceAPI},
 		"API first":    {(*upgrade).replaceAPI, (*upgrade).replaceRelays},
 	} {
 		cell(name, func(t *testing.T) {
 			u := startUpgrade(t, source, bin)
-			u.checkReports(t, reports)
+			u.checkReports(t)
 			u.Bin = testproc.Program(t, "")
 			for _, step := range steps {
 				step(u, t)
 				u.checkKept(t)
 			}
-			u.checkReports(t, "taken taken")
+			u.checkReports(t)
 			for _, v := range u.viewers {
 				t.Logf("longest silence %v", v.Came.Silence().Round(time.Millisecond))
 			}
 		})
 	}
+}
+
+// lastRelease returns the commit that the Makefile calls BASELINE.
+func lastRelease(t *testing.T) string {
+	t.Helper()
+	found := regexp.MustCompile(`(?m)^BASELINE +\?= (\w+)$`).FindStringSubmatch(golden.Read(t, testtool.Root("Makefile")))
+	if found == nil {
+		t.Fatal("the Makefile has no BASELINE")
+	}
+	return found[1]
 }
 
 // upgrade is a fleet with what its upgrade has to keep.
@@ -106,14 +101,14 @@ const outcome = (call) => call.then(() => "taken", (err) => err.status ?? err.ca
 console.log(await outcome(api.reportStalls(token, { id, watched_ms: 20000, stalls: 1, stalled_ms: 700 })),
 	await outcome(api.report(token, [{ id, rtt_ms: 20, first_frame_ms: 140 }])));`
 
-// checkReports checks what the API does with the reports of today's player: stalls, and then a first frame.
-func (u *upgrade) checkReports(t *testing.T, want string) {
+// checkReports checks that the API takes the reports of today's player: stalls, and then a first frame.
+func (u *upgrade) checkReports(t *testing.T) {
 	t.Helper()
 	cmd := exec.Command(testtool.Node(t), "--no-warnings", "--input-type=module", "--eval", playerReports)
 	cmd.Env = append(os.Environ(), "MODULE="+testtool.Root("web/api.js"), "API="+u.API, "TOKEN="+u.seat.Token,
 		"NODE_EXTRA_CA_CERTS="+u.CAFile())
-	if got := string(testproc.Run(t, "player", cmd)); got != want+"\n" {
-		t.Errorf("the player's reports: %q, want %q", got, want)
+	if got := string(testproc.Run(t, "player", cmd)); got != "taken taken\n" {
+		t.Errorf("the player's reports: %q, want both taken", got)
 	}
 }
 

@@ -12,6 +12,7 @@ import (
 	"strings"
 	"sync"
 	"testing"
+	"time"
 
 	"github.com/google/go-cmp/cmp"
 
@@ -63,11 +64,14 @@ func wantFirst(t *testing.T, s *Store, backup []byte) {
 	t.Helper()
 	var now bytes.Buffer
 	must(t, s.Backup(t.Context(), noon, &now))
-	kept := slices.DeleteFunc(rows(now.Bytes()), func(row string) bool { return strings.HasPrefix(row, `{"table":"timeline`) })
-	if diff := cmp.Diff(rows(backup), kept); diff != "" {
+	had, kept := rows(backup), rows(now.Bytes())
+	if ofTimeline := func(row string) bool { return strings.HasPrefix(row, `{"table":"timeline`) }; !slices.ContainsFunc(had, ofTimeline) {
+		kept = slices.DeleteFunc(kept, ofTimeline)
+		wantTimelinePerRun(t, s)
+	}
+	if diff := cmp.Diff(had, kept); diff != "" {
 		t.Errorf("the store of the first schema (-had +has):\n%s", diff)
 	}
-	wantTimelinePerRun(t, s)
 	var stream, ticket string
 	var seen int64
 	must(t, s.read.QueryRow(`SELECT stream, ticket, seen_ms FROM waiting`).Scan(&stream, &ticket, &seen))
@@ -111,7 +115,7 @@ func counted(t *testing.T, s *Store) {
 // TestReleasedSchemas opens the stores and restores the backups that each release wrote.
 func TestReleasedSchemas(t *testing.T) {
 	testtool.SlowWithRace(t)
-	for _, schema := range []string{"schema-1", "schema-9", "schema-17", "schema-23"} {
+	for _, schema := range []string{"schema-1", "schema-9", "schema-17", "schema-23", "schema-35"} {
 		dir := "testdata/" + schema + "/"
 		backups := func(t *testing.T, empty func() string) {
 			for _, name := range []string{"backup.jsonl", "postgres.jsonl"} {
@@ -131,6 +135,9 @@ func TestReleasedSchemas(t *testing.T) {
 			s := open(t, at)
 			if schema != "schema-1" {
 				wantRowsOutsideBackups(t, s)
+			}
+			if schema == "schema-35" {
+				wantEventAndPlan(t, s)
 			}
 			wantFirst(t, s, []byte(golden.Read(t, dir+backup)))
 		}
@@ -162,6 +169,20 @@ func wantRowsOutsideBackups(t *testing.T, s *Store) {
 	must(t, s.read.QueryRow(`SELECT COUNT(*) FROM dozing`).Scan(&dozing))
 	if dozing != 1 {
 		t.Errorf("%d viewers have stopped asking, want 1", dozing)
+	}
+}
+
+// wantEventAndPlan checks what schema 35 has outside backups. TestReleasedAnswers of the API reads the plan and the evidence.
+func wantEventAndPlan(t *testing.T, s *Store) {
+	t.Helper()
+	var stream, run string
+	must(t, s.read.QueryRow(`SELECT stream, run FROM timed_events`).Scan(&stream, &run))
+	all, err := s.TimedEvents().After(t.Context(), stream, run, 0)
+	if err != nil || len(all) != 1 || all[0].ID != "lot-7" || string(all[0].Value) != `{"by":"Zoë","amount":1200}` || all[0].Duration != time.Hour {
+		t.Errorf("the timed events: %+v, %v; want the bid on lot 7", all, err)
+	}
+	if _, err := s.Note(t.Context(), "trees"); err != nil {
+		t.Errorf("the plan of trees: %v", err)
 	}
 }
 
