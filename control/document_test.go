@@ -74,10 +74,12 @@ func TestResponsesAreOpen(t *testing.T) {
 	for _, closed := range closedParts(start(t, settings(t)).document()) {
 		t.Error(closed)
 	}
-	before := closedParts(read[object](answer{t: t, body: golden.Read(t, "../testdata/compat/openapi-ca913fe.json")}))
-	for _, want := range []string{"Stream: no other fields", "Account properties over_limit: enum"} {
-		if !slices.Contains(before, "#/components/schemas/"+want) {
-			t.Errorf("in the document of 0.3.0, the test overlooks %s", want)
+	closed := closedParts(read[object](answer{t: t, body: `{"paths":{"/a":{"get":{"responses":{"200":{"content":{"application/json":{"schema":
+		{"$ref":"#/components/schemas/A"}}}}}}}},
+		"components":{"schemas":{"A":{"type":"object","properties":{"kind":{"enum":["a"]}}}}}}`}))
+	for _, want := range []string{"A: no other fields", "A properties kind: enum"} {
+		if !slices.Contains(closed, "#/components/schemas/"+want) {
+			t.Errorf("the test overlooks %s; it finds %q", want, closed)
 		}
 	}
 }

@@ -4,6 +4,7 @@ import (
 	"encoding/json"
 	"fmt"
 	"maps"
+	"os"
 	"reflect"
 	"slices"
 	"strings"
@@ -12,23 +13,24 @@ import (
 	"github.com/moqmesh/moqmesh/internal/test/golden"
 )
 
-// TestPromisedAPI: clients of each release work with this API, and clients of this API with servers of each
-// release. Nothing was removed, all accepted values still are, and responses have the same types. Additions are
-// allowed.
-func TestPromisedAPI(t *testing.T) {
+// TestPromisedCalls: clients that were made from the last release's OpenAPI document work with this API. Nothing was removed,
+// all accepted values still are, and responses have the same types. Additions are allowed, and deprecated calls may go.
+func TestPromisedCalls(t *testing.T) {
+	const released = "../testdata/compat/openapi.json"
 	now := start(t, settings(t)).call("GET", "/v1/openapi.json", "", "").want(200).body
-	for _, release := range []string{"2cab715", "991beaa", "ca913fe", "a85475f"} {
-		for _, gone := range missing(t, golden.Read(t, "../testdata/compat/openapi-"+release+".json"), now) {
-			if !strings.HasSuffix(gone, " admission: was object, is ") { // those releases sent null too, and did not say so
-				t.Errorf("since %s: %s", release, gone)
-			}
+	if golden.Release() {
+		if err := os.WriteFile(released, []byte(now), 0o644); err != nil {
+			t.Fatal(err)
 		}
+	}
+	for _, gone := range missing(t, golden.Read(t, released), now) {
+		t.Error(gone)
 	}
 }
 
 // TestMissingFromAPI: each kind of incompatibility is found and reported with its path.
 func TestMissingFromAPI(t *testing.T) {
-	const before = `{"paths":{"/a":{"get":{
+	const before = `{"paths":{"/old":{"put":{"deprecated":true}},"/a":{"get":{
 		"parameters":[{"in":"query","name":"n","schema":{"type":"integer","maximum":9}}],
 		"requestBody":{"content":{"application/json":{"schema":{"$ref":"#/components/schemas/In"}}}},
 		"responses":{"200":{"content":{"application/json":{"schema":{"$ref":"#/components/schemas/Out"}}}}},
@@ -53,6 +55,7 @@ func TestMissingFromAPI(t *testing.T) {
 		{`"all":{"type":"array"`, `"al":{"type":"array"`, `/a get 200 application/json all: gone`},
 		{`,{"account":[]}`, ``, `/a get: account may not call it`},
 		{`"paths":{`, `"paths":{"/new":{},`, ``},
+		{`"/old":`, `"/new":`, ``},
 		{`"required":["z"],"properties":{`, `"required":["z","new"],"properties":{"new":{"type":"string"},`, ``},
 		{`"maxLength":9`, `"maxLength":10`, ``},
 	} {
@@ -76,6 +79,11 @@ func missing(t *testing.T, before, now string) []string {
 			t.Fatal(err)
 		}
 	}
+	paths, _ := c.before["paths"].(object)
+	maps.DeleteFunc(paths, func(_ string, path any) bool {
+		maps.DeleteFunc(path.(object), func(_ string, operation any) bool { return operation.(object)["deprecated"] == true })
+		return len(path.(object)) == 0
+	})
 	each(&c, "", c.before["paths"], c.now["paths"], func(at string, was, is object) {
 		each(&c, at, was, is, c.operation)
 	})

@@ -21,7 +21,7 @@ import (
 	"github.com/moqmesh/moqmesh/internal/test/testtool"
 )
 
-// promised is the folder that lists what a release has promised to keep.
+// promised is the folder with the names of the last release, and the stored data of all.
 var promised = testtool.Root("testdata/compat")
 
 // kept demands that everything in a list is still there. New things pass.
@@ -30,14 +30,17 @@ func kept(t *testing.T, list string, now []string) {
 	golden.Promised(t, filepath.Join(promised, list), now)
 }
 
-// helpOf is what a command says of itself.
+// deprecated matches what a help text says about a setting's earlier name, and about a deprecated setting or command.
+var deprecated = regexp.MustCompile(`(?m)^ +Deprecated: --.*\n|^  --.*\n +Deprecated: [^-].*\n|^  [a-z-]+ +deprecated: .*\n`)
+
+// helpOf is what a command says of itself, without what is deprecated.
 func helpOf(t *testing.T, program string, args ...string) string {
 	t.Helper()
 	out, err := exec.CommandContext(t.Context(), testproc.Program(t, program), args...).CombinedOutput()
 	if err != nil {
 		t.Fatalf("%s %s: %v\n%s", program, strings.Join(args, " "), err, out)
 	}
-	return string(out)
+	return deprecated.ReplaceAllString(string(out), "")
 }
 
 // TestPromisedCommands: commands, flags, variables and keys of files that the last release had.

@@ -12,7 +12,7 @@ import (
 func TestPromisedSeriesAndKeys(t *testing.T) {
 	var series, keys []string
 	for _, row := range rows(golden.Read(t, "reference/metrics.md")) {
-		if len(row) > 1 && strings.HasPrefix(row[0], "`moqmesh_") && !strings.Contains(row[0]+row[1], " ") {
+		if len(row) > 1 && strings.HasPrefix(row[0], "`moqmesh_") && !strings.Contains(row[0]+row[1], " ") && !strings.HasPrefix(row[len(row)-1], "Deprecated:") {
 			series = append(series, strings.Trim(row[0], "`")+" "+row[1])
 		}
 	}

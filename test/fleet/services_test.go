@@ -19,9 +19,6 @@ func upgradeServices(t *testing.T, released string) {
 	stream := f.StartWithStream(t, map[string]any{"record": true})
 	stream.PublishFilm()
 	services := []*testfleet.Part{f.Ingest, f.Archive, f.HLS}
-	for _, p := range services {
-		p.KeepOnly("api", "member", "connect", "tls", "auth", "session_log", "internal", "listen", "rtmp", "folder", "retention", "archive")
-	}
 	for _, bin := range []string{released, f.Bin} {
 		f.Bin = bin
 		f.Start(t, services...)

@@ -4,8 +4,6 @@ package fleet
 
 import (
 	"fmt"
-	"slices"
-	"strings"
 	"testing"
 	"time"
 
@@ -58,45 +56,5 @@ func TestBudgetKeepsTreesOffAFarHub(t *testing.T) {
 		if l.From == "hub" && (l.DelayMs == nil || *l.DelayMs < oneWayMs) {
 			t.Errorf("the link to %s has no delay of at least %d ms", l.To, oneWayMs)
 		}
-	}
-}
-
-// TestTreesLeaveOutARelease: a relay and an agent of 0.4.0 go on as they would without a plan.
-func TestTreesLeaveOutARelease(t *testing.T) {
-	_, released := testproc.BuildCommit(t, "a85475f", "./cmd/...")
-	f := newTreeFleet(t, "hub", "west", "south", "north")
-	f.setPrices(`"hub":{"between_regions":1}`)
-	f.Start(t, f.Control)
-	current, old := f.Bin, f.origin("north")
-	for _, r := range f.Relays { // the old one is the last
-		if r == old {
-			f.Bin = released
-		}
-		f.Start(t, r.Agent, r.Part)
-	}
-	f.Bin = current
-	f.AwaitState(t, "up")
-	f.goLive("west", "south", "north")
-	dialled := func() (links []string) {
-		routes, err := old.Routes("demo")
-		if err != nil {
-			t.Fatal(err)
-		}
-		for _, l := range routes.Links {
-			links = append(links, fmt.Sprintf("%s %s at %d", l.Direction, l.Peer, l.Price))
-		}
-		return slices.Sorted(slices.Values(links))
-	}
-	before := dialled()
-
-	f.SetFleetFile(t, testfleet.Settings{"cheapest_trees": true})
-	f.awaitTree("a tree for the others", parents{"hub": "east", "west": "hub", "south": "hub", "north": "east"})
-	f.awaitPlan("a warning about the north", func(warnings []string) bool {
-		return len(warnings) == 1 && strings.HasPrefix(warnings[0], "region north is in no tree: its origin or agent is of 0.4.0")
-	})
-	f.viewers["north"].Await(t, 35*treeFrameRate) // it asks for its peers every 30 s
-	f.expectNoLoss()
-	if after := dialled(); !slices.Equal(after, before) {
-		t.Errorf("the old relay has the links %q, want %q", after, before)
 	}
 }

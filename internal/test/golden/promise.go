@@ -10,7 +10,7 @@ import (
 	"github.com/google/go-cmp/cmp"
 )
 
-var release = flag.Bool("release", false, "add what exists today to the lists of what releases have promised")
+var release = flag.Bool("release", false, "record what exists today as promised by the last release")
 
 // Release reports whether today's names are recorded as promised.
 func Release() bool { return *release }
@@ -26,27 +26,25 @@ var AddedFields = cmp.FilterPath(func(p cmp.Path) bool {
 }, cmp.Ignore())
 
 // Promised fails the test for each line of a file that is not among the names that exist now. New names pass.
-// With -release they are added to the file; nothing is ever removed from it.
+// With -release, the file is replaced by those names.
 func Promised(t testing.TB, file string, now []string) {
 	t.Helper()
-	text, err := os.ReadFile(file)
-	if err != nil && !Release() {
-		t.Fatal(err)
-	}
-	var promised []string
-	for line := range strings.Lines(string(text)) {
-		name := strings.TrimSpace(line)
-		if promised = append(promised, name); !slices.Contains(now, name) {
-			t.Errorf("%s: %q was promised and is gone", file, name)
-		}
-	}
 	if Release() {
-		promised = slices.Compact(slices.Sorted(slices.Values(append(promised, now...))))
-		if err := os.WriteFile(file, []byte(strings.Join(promised, "\n")+"\n"), 0o644); err != nil {
+		sorted := slices.Compact(slices.Sorted(slices.Values(now)))
+		if err := os.WriteFile(file, []byte(strings.Join(sorted, "\n")+"\n"), 0o644); err != nil {
 			t.Fatal(err)
 		}
 	}
-	if len(promised) == 0 {
+	text, err := os.ReadFile(file)
+	if err != nil {
+		t.Fatal(err)
+	}
+	if strings.TrimSpace(string(text)) == "" {
 		t.Errorf("%s is empty", file)
+	}
+	for line := range strings.Lines(string(text)) {
+		if name := strings.TrimSpace(line); !slices.Contains(now, name) {
+			t.Errorf("%s: %q was promised and is gone", file, name)
+		}
 	}
 }

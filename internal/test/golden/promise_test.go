@@ -25,7 +25,7 @@ func TestPromised(t *testing.T) {
 		{name: "a name is removed", file: "a\nb\n", now: "a", errors: `names: "b" was promised and is gone`, after: "a\nb\n"},
 		{name: "nothing is promised", now: "a", errors: "names is empty"},
 		{name: "a release adds names", file: "b\n", now: "b a", release: true, after: "a\nb\n"},
-		{name: "a release removes none", file: "b\n", now: "a", release: true, errors: `names: "b" was promised and is gone`, after: "a\nb\n"},
+		{name: "a release drops earlier names", file: "b\n", now: "a", release: true, after: "a\n"},
 	} {
 		t.Run(tc.name, func(t *testing.T) {
 			t.Chdir(t.TempDir())

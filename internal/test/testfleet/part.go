@@ -2,9 +2,7 @@ package testfleet
 
 import (
 	"os/exec"
-	"slices"
 	"strconv"
-	"strings"
 	"syscall"
 	"testing"
 
@@ -50,19 +48,6 @@ func (p *Part) InternalURL(path string) string { return "http://" + p.internal +
 
 // Set changes settings of the part, for its next start or reload.
 func (p *Part) Set(changes Settings) { p.settings = p.settings.With(changes) }
-
-// KeepOnly drops the settings of the part outside some tables or top-level keys, such as those that an older program would refuse.
-func (p *Part) KeepOnly(names ...string) {
-	dropped := Settings{}
-	for _, layer := range []Settings{p.settings.Fixed, p.settings.Defaults} {
-		for key := range layer {
-			if name, _, _ := strings.Cut(key, "."); !slices.Contains(names, name) {
-				dropped[key] = nil
-			}
-		}
-	}
-	p.Set(dropped)
-}
 
 // Command writes the part's configuration file, and prepares its program with args and then that file.
 func (p *Part) Command(t *testing.T, args ...string) *exec.Cmd {

@@ -33,7 +33,6 @@ type Plan struct {
 	Node     bool     // it knows its own URL and gossips
 	Drain    string   // how long sessions may stay when it is asked to end; nothing = the default
 	Linger   string   // how long it keeps broadcasts whose way is lost; nothing = not at all
-	Leaf     string   // program of a relay that knows no clusters; nothing = that of its kind
 }
 
 // Mesh is a set of running relays by name.
@@ -69,12 +68,8 @@ func NewMesh(t *testing.T, plans map[string]Plan) Mesh {
 	for i, name := range slices.Sorted(maps.Keys(plans)) {
 		p := plans[name]
 		p.Kind = cmp.Or(p.Kind, "ours")
-		k := Kinds[p.Kind]
-		if p.Leaf != "" {
-			k.Program = func(*testing.T) string { return p.Leaf }
-		}
 		m[name] = &Node{
-			Relay: &Relay{Kind: k, Addr: testproc.FreeAddr(t), Only: p.Versions}, Name: name, Plan: p,
+			Relay: &Relay{Kind: Kinds[p.Kind], Addr: testproc.FreeAddr(t), Only: p.Versions}, Name: name, Plan: p,
 			id: uint64(101 + i), internal: testproc.FreeAddr(t), doors: map[string]string{},
 			Source: SourceAddr, Insiders: []string{SourceAddr},
 		}
@@ -109,9 +104,6 @@ func (m Mesh) Sorted() []*Node {
 func (m Mesh) config(t *testing.T, r *Node) string {
 	t.Helper()
 	alone := r.Kind.Config(Config{Addr: r.Addr, Versions: r.Plan.Versions, Drain: r.Plan.Drain, Rewind: r.Plan.Rewind})
-	if r.Plan.Leaf != "" {
-		return alone
-	}
 	var b strings.Builder
 	b.WriteString(alone)
 	dialler, insecure := "connect", "tls.insecure"

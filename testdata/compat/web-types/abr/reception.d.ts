@@ -1,8 +1,0 @@
-export class Reception extends Arrivals {
-    /** Follows a group until it is over. @param {import("../moq.js").Group} group @param {number} timescale */
-    follow(group: import("../moq.js").Group, timescale: number): void;
-    /** Returns the bytes that have arrived since the last call. @param {number} now in milliseconds */
-    poll(now: number): number;
-    #private;
-}
-import { Arrivals } from "./arrivals.js";

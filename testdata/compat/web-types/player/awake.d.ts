@@ -1,6 +1,0 @@
-export class Awake {
-    /** The browser takes the lock away from a hidden page, so it is wanted only while the page is visible.
-     * @param {boolean} wanted */
-    set wanted(wanted: boolean);
-    #private;
-}

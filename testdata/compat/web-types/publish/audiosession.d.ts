@@ -1,4 +1,0 @@
-/** @param {object} holder */
-export function holdAudioSession(holder: object): void;
-/** The last holder restores the type, unless the page has set another. @param {object} holder */
-export function releaseAudioSession(holder: object): void;
