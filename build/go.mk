@@ -45,7 +45,7 @@ linter:
 
 # No result comes from Go's cache, and vetting is left to "make lint".
 TEST   = $(GO) test -json -count=1 -vet=off $(if $(RUN),-run '$(value RUN)')
-REPORT = | $(GO) run ./test/report $(if $(V),-v)
+REPORT = | $(GO) run ./test/suite $(if $(V),-v)
 # $(call pick,RULE) selects tests by a rule of test/pick, unless there is none or RUN selects them. PICKED passes them on.
 pick   = picked=$(if $(RUN),,$(if $1,$$($(GO) run ./test/pick $1)))
 PICKED = $${picked:+-run "$$picked"}

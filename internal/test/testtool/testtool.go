@@ -1,6 +1,6 @@
 // Package testtool decides whether a test can run on this machine and in this tier.
 //
-// Tests skip only through this package, whose messages test/report sums up. With MOQMESH_STRICT=1, as in CI, a
+// Tests skip only through this package, whose messages test/suite sums up. With MOQMESH_STRICT=1, as in CI, a
 // missing program fails its test, and so does any other way of skipping.
 package testtool
 
@@ -15,7 +15,7 @@ import (
 	"testing"
 )
 
-// The parts of skip messages by which test/report tells them apart.
+// The parts of skip messages by which test/suite tells them apart.
 const (
 	MissingMark         = " is missing: "
 	SlowMessage         = "too slow for -short"
