@@ -3,7 +3,6 @@ version: "2"
 
 run:
   build-tags: [e2e, interop, timing, long, lint]
-  timeout: 60m # CI runs it at the lowest priority, beside the process tests
 
 linters:
   default: none

@@ -43,51 +43,25 @@ LINT := $(CURDIR)/bin/tools/golangci-lint run --allow-parallel-runners
 linter:
 	@GOWORK=off GOBIN=$(CURDIR)/bin/tools $(GO) install -ldflags '-s -w' github.com/golangci/golangci-lint/v2/cmd/golangci-lint@v2.16.0
 
-# No result comes from Go's cache, and vetting is left to "make lint".
-TEST   = $(GO) test -json -count=1 -vet=off $(if $(RUN),-run '$(value RUN)')
-REPORT = | $(GO) run ./test/suite $(if $(V),-v)
-# $(call pick,RULE) selects tests by a rule of test/pick, unless there is none or RUN selects them. PICKED passes them on.
-pick   = picked=$(if $(RUN),,$(if $1,$$($(GO) run ./test/pick $1)))
-PICKED = $${picked:+-run "$$picked"}
-# Process tests run one package at a time, because relays react to an overloaded machine as they would in production.
-PROCESS_TEST = $(TEST) -p 1 -parallel $(AT_ONCE) -timeout 40m
+# test/suite knows the suites, and has .ci/install and the targets below prepare them.
+SUITE = $(GO) run ./test/suite -pkg '$(PKG)' -run '$(value RUN)' $(if $(COUNT),-count $(COUNT)) $(if $(V),-v)
+export PATH := $(CURDIR)/.forge/bin:$(PATH)
+export MOQMESH_NODE_VERSION := $(shell node --version 2>/dev/null)
 
-# The race detector needs cgo. Without a C compiler the rest of the command is skipped, or fails in strict mode.
-# By default the detector sleeps for a second whenever a program exits, and script tests start hundreds.
-# SQLite and its C library are translated from C, and work on memory that the detector does not watch, outside Go's heap.
+# MOQ_PEERS names a folder with the Rust programs; without one they are compiled from their registry. No registry has moq-load.
+MOQ_PEERS ?= $(wildcard ../shared/peers/bin)
+override MOQ_PEERS := $(abspath $(MOQ_PEERS))
+export MOQ_PEERS
+export MOQMESH_OPTIONAL ?= $(if $(and $(MOQ_PEERS),$(wildcard $(MOQ_PEERS)/moq-load)),,moq-load)
+
+# SQLite and its C library are translated from C, and work on memory that the race detector does not watch, outside Go's heap.
 # Instrumenting them would only make the stores' tests several times slower. The driver around them is instrumented.
-UNWATCHED := $(foreach package,sqlite/lib libc,'-gcflags=modernc.org/$(package)=-dwarf=false $(LARGE_HEAP) -race=false')
-WITH_CC = export CGO_ENABLED=1 GORACE=atexit_sleep_ms=0 GOFLAGS="$$GOFLAGS $(UNWATCHED)"; \
-	type -P "$$($(GO) env CC)" >/dev/null || \
-	{ echo "skipped: a C compiler is missing: apt-get install gcc libc6-dev"; [[ $$MOQMESH_STRICT != 1 ]]; exit; }
+export MOQMESH_RACE_FLAGS    := $(foreach package,sqlite/lib libc,'-gcflags=modernc.org/$(package)=-dwarf=false $(LARGE_HEAP) -race=false')
+export MOQMESH_RACE_PROGRAMS := $(CURDIR)/bin/race
+race-programs: programs
+	cp -R bin/test/. bin/race && CGO_ENABLED=1 GOFLAGS="$$GOFLAGS $$MOQMESH_RACE_FLAGS" $(GO) build -race -o bin/race/ ./cmd/moqmesh-control
 
-# test-build compiles what "make test" needs, without linking or running its tests.
-test-build: programs
-	@$(GO) list -test -export $(UNITS) >/dev/null
+test-release:
+	@$(MAKE) release TARGETS=linux_$$($(GO) env GOARCH) GORELEASER=goreleaser
 
-# race-build compiles what "make race" needs, without linking or running it.
-race-build: $(QUIC)
-	@$(WITH_CC); $(GO) list -race -test -export $(SLOWEST) $(CONCURRENT) >/dev/null
-
-# Go starts packages in the order given, so the slowest go first.
-SLOWEST   := ./cluster ./cluster/internal/faulttest ./moq/session/ietf ./relay ./control ./moq/client ./hls/internal/server
-# The additions to quic-go have their tests in the copy.
-ADDITIONS  = $(if $(QUIC),github.com/quic-go/quic-go $(addprefix github.com/quic-go/quic-go/internal/,ackhandler fastpath))
-UNITS      = $(SLOWEST) $(ADDITIONS) $$($(GO) list -e ./... | grep -v $(addprefix -e /,$(AFTER_UNITS)))
-# The process tests of "make test", which run after the units.
-AFTER_UNITS := test/smoke test/programs
-# The packages that have short forms, and those of the product that start goroutines.
-SHORTENED  = $(call packages-with,testtool\.(Slow|SlowUnless|Rounds)\b|testing\.Short,.)
-CONCURRENT = $(ADDITIONS) $(call packages-with,^[[:space:]]*go [a-z]|\.Go\b,$(addprefix ./,archive bench cluster cmd control hls ingest internal meter moq relay transcode))
-
-# The parts of "make full". The results of the simulated packages do not depend on real time, so they can run at a low priority.
-FULL_all       = $(SLOWEST) $(SHORTENED)
-FULL_simulated = ./cluster ./cluster/internal/faulttest ./moq/session/ietf ./internal/route
-FULL_others    = $(filter-out $(FULL_simulated) $(FULL_simulated:./%=github.com/moqmesh/moqmesh/%),$(FULL_all))
-
-# $(call packages-with,REGEXP,FOLDERS) lists the packages that have tests, and a Go file that matches.
-packages-with = $(or $(shell GOWORK=off $(GO) list -e -f '{{if or .TestGoFiles .XTestGoFiles}}{{.ImportPath}}{{end}}' \
-	$(sort $(dir $(shell grep -rlE --include='*.go' --exclude-dir='.[a-z]*' --exclude-dir=node_modules '$1' $2)))), \
-	$(error found no package that matches $1))
-
-.PHONY: quick programs linter test-build race-build
+.PHONY: quick programs linter race-programs test-release

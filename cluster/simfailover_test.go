@@ -80,7 +80,7 @@ func (s show) ends(gap time.Duration) simmesh.Playout {
 	return out
 }
 
-// raceOnlyCrash keeps every fault but the crash of a relay out of "make race".
+// raceOnlyCrash keeps every fault but the crash of a relay out of the race detector's suites.
 func raceOnlyCrash(t *testing.T, f fault) {
 	t.Helper()
 	if f.name != "relay" {

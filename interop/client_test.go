@@ -31,6 +31,12 @@ func TestOurClient(t *testing.T) {
 	}
 }
 
+// TestOurClientAtMoqRelay is one case of [TestOurClient], as a canary for the gate.
+func TestOurClientAtMoqRelay(t *testing.T) {
+	t.Parallel()
+	ourClientCell(t, testrelay.StartKind(t, testrelay.Kinds["rust"], testrelay.Config{}), "https", "moq-lite-06")
+}
+
 func ourClientCells(t *testing.T, k testrelay.Kind) {
 	all := append(slices.Clone(k.Versions), k.OptIn...)
 	ietf := testrelay.Drafts(14, k.Newest)

@@ -22,7 +22,7 @@ const pyDir = "py"
 // python prepares a command of the packages from PyPI.
 func python(t *testing.T, args ...string) *exec.Cmd {
 	t.Helper()
-	testtool.DependOnTree(t)
+	testtool.DependOn(t, ".")
 	if _, err := os.Stat(filepath.Join(pyDir, ".python")); err != nil {
 		testtool.Missing(t, "interop/py/.packages", "interop/install python")
 	}

@@ -14,10 +14,11 @@ import (
 // TestModules runs test/*.test.mjs in Node.
 func TestModules(t *testing.T) {
 	node := testtool.Node(t)
+	testtool.DependOn(t, "web", "package.json", "moq/wire/qmux/testdata")
 	if testing.Short() {
 		t.Setenv("SEEDS", "4") // random lines for adaptive bitrate, in place of 40
 	}
-	files, err := filepath.Glob("test/*.test.mjs") // Node 20 takes no pattern, and later versions no folder
+	files, err := filepath.Glob("test/*.test.mjs")
 	if err != nil || len(files) == 0 {
 		t.Fatalf("no tests: %v", err)
 	}

@@ -131,7 +131,7 @@ func newProxy(t *testing.T) string {
 
 // ourFiles returns the files that a release of this module would have, by name.
 func ourFiles(t *testing.T) map[string][]byte {
-	testtool.DependOnTree(t)
+	testtool.DependOn(t, ".")
 	git := testtool.Find(t, "git", "apt-get install git")
 	names, err := exec.CommandContext(t.Context(), git, "-C", testtool.Root(), "ls-files", "-z", "--cached", "--others", "--exclude-standard").Output()
 	if err != nil {

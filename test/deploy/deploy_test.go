@@ -29,6 +29,7 @@ var (
 )
 
 func TestFilesAndProgramsAreThere(t *testing.T) {
+	inDeploy(t)
 	seen := 0
 	for _, name := range append(append(glob(t, "systemd/*.service"), glob(t, "../configs/fleet/*.toml")...), "compose.yaml") {
 		text := golden.Read(t, name)
@@ -52,6 +53,7 @@ func TestFilesAndProgramsAreThere(t *testing.T) {
 
 // A credential that a configuration names is handed over by the unit and by Compose.
 func TestCredentialsAreHandedOver(t *testing.T) {
+	inDeploy(t)
 	compose, seen := golden.Read(t, "compose.yaml"), 0
 	for _, name := range glob(t, "../configs/fleet/*.toml") {
 		for _, m := range credential.FindAllStringSubmatch(golden.Read(t, name), -1) {
@@ -81,6 +83,7 @@ var writes = map[string]struct{ unit, service, keys string }{
 
 // What a program writes is where its unit and its container let it write, and where the others that use it find it.
 func TestFilesAreWritable(t *testing.T) {
+	inDeploy(t)
 	folders := map[string]string{"/var/lib/moqmesh": "StateDirectory", "/var/log/moqmesh": "LogsDirectory", "/run/moqmesh": "RuntimeDirectory"}
 	compose, seen := golden.Read(t, "compose.yaml"), 0
 	for name, w := range writes {
@@ -115,6 +118,7 @@ func TestFilesAreWritable(t *testing.T) {
 
 // Each program that can get certificates from an ACME authority may keep them in the default folder.
 func TestCertificatesCanBeKept(t *testing.T) {
+	inDeploy(t)
 	for _, name := range []string{"relay", "control", "ingest", "archive", "hls"} {
 		if !strings.Contains(golden.Read(t, "systemd/moqmesh-"+name+".service"), "\nStateDirectory=moqmesh\n") {
 			t.Errorf("the service moqmesh-%s may not write to /var/lib/moqmesh", name)
@@ -129,6 +133,7 @@ func TestCertificatesCanBeKept(t *testing.T) {
 
 // Go lists network interfaces over netlink. Without it the relay finds no peers in DNS, and the ingest refuses WebRTC.
 func TestUnitsMayListInterfaces(t *testing.T) {
+	inDeploy(t)
 	testtool.Slow(t)
 	lists := regexp.MustCompile(`\bnet\.(Interfaces|InterfaceAddrs)\b|"github.com/pion/(ice|webrtc)/`)
 	netlink := regexp.MustCompile(`(?m)^RestrictAddressFamilies=.*AF_NETLINK`)
@@ -156,6 +161,7 @@ func TestUnitsMayListInterfaces(t *testing.T) {
 // Compose maps TCP only unless told otherwise, and QUIC never arrives. In the host's network
 // nothing is mapped, and none of the services loses its network when another one restarts.
 func TestComposeMapsNoPorts(t *testing.T) {
+	inDeploy(t)
 	compose := golden.Read(t, "compose.yaml")
 	_, services, _ := strings.Cut(compose, "\nservices:\n")
 	services, _, _ = strings.Cut(services, "\nvolumes:")
@@ -169,6 +175,7 @@ func TestComposeMapsNoPorts(t *testing.T) {
 }
 
 func TestUnitsVerify(t *testing.T) {
+	inDeploy(t)
 	analyze := testtool.Find(t, "systemd-analyze", "apt-get install systemd")
 	dir := t.TempDir()
 	args := []string{"verify"}
@@ -191,6 +198,7 @@ func TestUnitsVerify(t *testing.T) {
 
 // Compose accepts its file. That takes no daemon.
 func TestComposeFile(t *testing.T) {
+	inDeploy(t)
 	compose := testtool.Find(t, "docker-compose", "apt-get install docker-compose")
 	cmd := exec.CommandContext(t.Context(), compose, "-f", "compose.yaml", "--profile", "control", "--profile", "ingest",
 		"--profile", "archive", "--profile", "hls", "--profile", "transcode", "config", "--quiet")
@@ -201,6 +209,7 @@ func TestComposeFile(t *testing.T) {
 
 // The Dockerfile parses, and its last stage builds. A folder takes the place of the first, which needs a registry.
 func TestDockerfile(t *testing.T) {
+	inDeploy(t)
 	testtool.NeedRoot(t)
 	buildah, dir := testtool.Find(t, "buildah", "apt-get install buildah"), t.TempDir()
 	built := fstest.MapFS{"etc/ssl/certs/ca-certificates.crt": {}, "src/bin/moqmesh-relay": {}, "doc/licenses.txt": {}, "state/lib/moqmesh/.keep": {}}

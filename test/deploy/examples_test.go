@@ -30,6 +30,7 @@ func setting(t *testing.T, file, key string) string {
 
 // The examples name each other's addresses and files.
 func TestExamplesAgree(t *testing.T) {
+	inDeploy(t)
 	want := func(file, key, value string) {
 		t.Helper()
 		if got := setting(t, file, key); got != value {

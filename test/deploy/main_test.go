@@ -2,17 +2,10 @@
 package deploy
 
 import (
-	"log"
-	"os"
 	"testing"
 
 	"github.com/moqmesh/moqmesh/internal/test/testtool"
 )
 
-// TestMain runs the tests in the folder of those files.
-func TestMain(m *testing.M) {
-	if err := os.Chdir(testtool.Root("deploy")); err != nil {
-		log.Fatal(err)
-	}
-	m.Run()
-}
+// inDeploy runs the test in the folder of those files. Go's test cache would not notice a change of folder in TestMain.
+func inDeploy(t *testing.T) { t.Chdir(testtool.Root("deploy")) }

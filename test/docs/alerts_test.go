@@ -14,6 +14,7 @@ const alertRules = "../deploy/prometheus/alerts.yaml"
 
 // Alerts on a series that is not there are silent for ever.
 func TestAlertsNameSeriesThatExist(t *testing.T) {
+	inManual(t)
 	rules, known, seen := golden.Read(t, alertRules), documented(t), 0
 	for _, row := range rows(golden.Read(t, "reference/archive.md") + golden.Read(t, "reference/hls.md") + golden.Read(t, "reference/transcode.md")) {
 		if name := strings.Trim(row[0], "`"); strings.HasPrefix(name, "moqmesh_") {
@@ -33,6 +34,7 @@ func TestAlertsNameSeriesThatExist(t *testing.T) {
 
 // What the rules say to made-up series is beside them.
 func TestAlertsFire(t *testing.T) {
+	inManual(t)
 	promtool := testtool.Find(t, "promtool", "apt-get install prometheus")
 	for _, args := range [][]string{{"check", "rules", alertRules}, {"test", "rules", "../deploy/prometheus/alerts_test.yaml"}} {
 		if out, err := exec.CommandContext(t.Context(), promtool, args...).CombinedOutput(); err != nil {

@@ -14,6 +14,7 @@ import (
 
 // The bounds that no setting changes are those of the code.
 func TestBounds(t *testing.T) {
+	inManual(t)
 	table := "| of | at most | beyond it |\n|---|---|---|\n"
 	for _, row := range [][3]string{
 		{"path of a broadcast, from the root of the relay", fmt.Sprintf("%d bytes, %d segments", wire.MaxPath, wire.MaxSegments), "that broadcast is refused, and the session continues"},

@@ -10,6 +10,7 @@ import (
 )
 
 func TestManualListsEveryCondition(t *testing.T) {
+	inManual(t)
 	var table strings.Builder
 	table.WriteString("| code | ended by | severity | meaning | what to do |\n|---|---|---|---|---|\n")
 	for _, k := range condition.Kinds {
@@ -22,6 +23,7 @@ func TestManualListsEveryCondition(t *testing.T) {
 var releasedRules = map[condition.Code]string{condition.RelayDown: "FleetRelaysDown", condition.StoreDown: "ControlStoreDown"}
 
 func TestEveryConditionHasARule(t *testing.T) {
+	inManual(t)
 	const mark = "  # Generated from internal/condition by: go test ./test/docs -rewrite\n"
 	written, _, _ := strings.Cut(golden.Read(t, alertRules), mark)
 	var rules strings.Builder

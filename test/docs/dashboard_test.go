@@ -118,6 +118,7 @@ func TestUnknownNames(t *testing.T) {
 
 // A panel of a series that is not there looks as if all were well.
 func TestDashboardNamesSeriesThatExist(t *testing.T) {
+	inManual(t)
 	d, known := readDashboard(t), documented(t)
 	all := d.queries()
 	for _, q := range all {
@@ -132,6 +133,7 @@ func TestDashboardNamesSeriesThatExist(t *testing.T) {
 
 // Each panel says what to do, and none hides another.
 func TestDashboardLayout(t *testing.T) {
+	inManual(t)
 	ids, taken := make(map[int]bool), make(map[[2]int]string)
 	for _, p := range readDashboard(t).Panels {
 		if ids[p.ID] || p.Title == "" || p.Type != "row" && (p.Description == "" || len(p.Targets) == 0) {
@@ -152,6 +154,7 @@ func TestDashboardLayout(t *testing.T) {
 
 // Prometheus understands every query.
 func TestDashboardQueriesParse(t *testing.T) {
+	inManual(t)
 	promtool := testtool.Find(t, "promtool", "apt-get install prometheus")
 	var rules strings.Builder
 	rules.WriteString("groups:\n  - name: dashboard\n    rules:\n")

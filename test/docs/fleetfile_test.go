@@ -12,6 +12,7 @@ import (
 
 // The keys of the tables are those that the parser accepts, in its order.
 func TestFleetFileListsEveryKey(t *testing.T) {
+	inManual(t)
 	doc := golden.Read(t, "reference/fleet-file.md")
 	_, err := fleet.Parse([]byte(`{"x": 1, "regions": [{"x": 1, "origin": {"x": 1}}]}`))
 	if err == nil {
@@ -34,6 +35,7 @@ func TestFleetFileListsEveryKey(t *testing.T) {
 
 // The example is accepted, and has the defaults that the table says.
 func TestFleetFileExample(t *testing.T) {
+	inManual(t)
 	_, rest, _ := strings.Cut(golden.Read(t, "reference/fleet-file.md"), "```json\n")
 	example, _, _ := strings.Cut(rest, "```")
 	f, err := fleet.Parse([]byte(example))

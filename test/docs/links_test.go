@@ -20,6 +20,7 @@ var (
 
 // Links of the web are left alone: whether others' pages are there is no matter of this code.
 func TestLinksLeadSomewhere(t *testing.T) {
+	inManual(t)
 	checked := 0
 	err := filepath.WalkDir("..", func(name string, d fs.DirEntry, err error) error {
 		if err != nil {

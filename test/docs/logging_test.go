@@ -48,6 +48,7 @@ func isLogger(x ast.Expr) bool {
 }
 
 func TestLoggingListsEveryKey(t *testing.T) {
+	inManual(t)
 	used := make(map[string]string)
 	for _, dir := range packages(t) {
 		files, err := filepath.Glob(filepath.Join("..", dir, "*.go"))

@@ -2,17 +2,10 @@
 package docs
 
 import (
-	"log"
-	"os"
 	"testing"
 
 	"github.com/moqmesh/moqmesh/internal/test/testtool"
 )
 
-// TestMain runs the tests in the folder of the manual.
-func TestMain(m *testing.M) {
-	if err := os.Chdir(testtool.Root("docs")); err != nil {
-		log.Fatal(err)
-	}
-	m.Run()
-}
+// inManual runs the test in the folder of the manual. Go's test cache would not notice a change of folder in TestMain.
+func inManual(t *testing.T) { t.Chdir(testtool.Root("docs")) }

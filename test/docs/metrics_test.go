@@ -114,6 +114,7 @@ func seriesTable(text, prefix string) string {
 }
 
 func TestMetricsListsEverySeries(t *testing.T) {
+	inManual(t)
 	golden.Table(t, "reference/metrics.md", "series", seriesTable(scrape(t), "moqmesh_relay_"))
 	golden.Table(t, "reference/metrics.md", "control series", seriesTable(scrapeControl(t), "moqmesh_control_"))
 }

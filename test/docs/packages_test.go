@@ -36,6 +36,7 @@ func packages(t *testing.T) []string {
 }
 
 func TestArchitectureNamesEachPackageOnce(t *testing.T) {
+	inManual(t)
 	doc, _, _ := strings.Cut(golden.Read(t, "internals/packages.md"), "\n## ")
 	named := make(map[string]int)
 	for _, m := range regexp.MustCompile("`([a-z]+(?:/[a-z0-9-]+)*)`").FindAllStringSubmatch(doc, -1) {

@@ -10,6 +10,7 @@ import (
 // TestPromisedSeriesAndKeys: what dashboards, alerts and searches in logs rely on. Other tests hold these
 // documents to the code.
 func TestPromisedSeriesAndKeys(t *testing.T) {
+	inManual(t)
 	var series, keys []string
 	for _, row := range rows(golden.Read(t, "reference/metrics.md")) {
 		if len(row) > 1 && strings.HasPrefix(row[0], "`moqmesh_") && !strings.Contains(row[0]+row[1], " ") && !strings.HasPrefix(row[len(row)-1], "Deprecated:") {

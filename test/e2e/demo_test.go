@@ -79,7 +79,7 @@ func TestDemo(t *testing.T) {
 	rewindDemo(t, p, urls)
 	sendToDemo(t, urls)
 	t.Run("price", func(t *testing.T) {
-		testtool.LongOnly(t) // TestCheapestTrees moves a tree in CI
+		testtool.LongOnly(t) // TestCheapestTrees moves a tree in a suite
 		stream, _ := dragPrice(t, p)
 		operatorSeesHub(t, b, urls, stream)
 	})

@@ -23,7 +23,7 @@ import (
 // The programs that are released for other operating systems compile there. Types are checked from source, which
 // takes seconds; compiling everything for each system would take minutes.
 func TestOtherPlatforms(t *testing.T) {
-	testtool.DependOnTree(t)
+	testtool.DependOn(t, ".")
 	for _, p := range []struct{ os, arch, programs string }{
 		{"windows", "amd64", "./cmd/moqmesh"},
 		{"darwin", "arm64", "./cmd/..."},
@@ -37,7 +37,7 @@ func TestOtherPlatforms(t *testing.T) {
 
 // TestPlainQUIC checks that all packages and their tests compile with unmodified quic-go, as plain go commands build.
 func TestPlainQUIC(t *testing.T) {
-	testtool.DependOnTree(t)
+	testtool.DependOn(t, ".")
 	t.Setenv("GOWORK", "off")
 	typeCheck(t, runtime.GOOS, runtime.GOARCH, "-test", "./...")
 }

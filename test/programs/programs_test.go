@@ -1,3 +1,5 @@
+//go:build e2e
+
 // Package programs holds all long-lived programs to the same rules, those of docs/reference/programs.md.
 package programs
 

@@ -20,7 +20,7 @@ var rpmFile = "moqmesh-*." + map[string]string{"amd64": "x86_64", "arm64": "aarc
 // released finds a file that "make release" has made for this machine.
 func released(t *testing.T, pattern string) string {
 	t.Helper()
-	testtool.DependOnTree(t)
+	testtool.DependOn(t, ".")
 	files, _ := filepath.Glob("../../dist/" + pattern)
 	if len(files) != 1 {
 		testtool.Missing(t, "dist/"+pattern, "make release TARGETS=linux_"+runtime.GOARCH)

@@ -84,6 +84,7 @@ func imports(f *ast.File) (paths []string) {
 }
 
 func TestPurePackages(t *testing.T) {
+	inRoot(t)
 	var dirs []string
 	for _, r := range rows(t) {
 		if slices.Contains(pure, r.name) {
@@ -117,6 +118,7 @@ func TestPurePackages(t *testing.T) {
 }
 
 func TestImportsPointDown(t *testing.T) {
+	inRoot(t)
 	table := rows(t)
 	for i, r := range table {
 		var known []string
@@ -140,6 +142,7 @@ func TestImportsPointDown(t *testing.T) {
 // Imports between two top-level folders run one way. Each package below internal counts as a folder, except
 // those that are part of another folder and lie there only so that other programs cannot import them.
 func TestImportsBetweenFolders(t *testing.T) {
+	inRoot(t)
 	partOf := map[string]string{
 		"internal/route": "moq", "internal/capacity": "moq", "internal/ordered": "moq", "internal/ordered/sequence": "moq",
 		"internal/fleet": "control",
@@ -173,6 +176,7 @@ func TestImportsBetweenFolders(t *testing.T) {
 
 // TestEveryPackageSaysWhatItIs: each package has a package comment.
 func TestEveryPackageSaysWhatItIs(t *testing.T) {
+	inRoot(t)
 	err := filepath.WalkDir(".", func(path string, d fs.DirEntry, err error) error {
 		if err != nil || !d.IsDir() {
 			return err
@@ -196,6 +200,7 @@ func TestEveryPackageSaysWhatItIs(t *testing.T) {
 
 // TestCommentsBelong: no declaration has the comment of another one, which begins with that one's name.
 func TestCommentsBelong(t *testing.T) {
+	inRoot(t)
 	for _, r := range rows(t) {
 		for _, dir := range r.packages {
 			fset, files := sources(t, dir)
@@ -237,6 +242,7 @@ func declared(d ast.Decl) (*ast.Ident, *ast.CommentGroup) {
 
 // An example can be copied into a program as it stands: it uses no helper of the tests.
 func TestExamplesStandAlone(t *testing.T) {
+	inRoot(t)
 	for _, r := range rows(t) {
 		for _, dir := range r.packages {
 			f, err := parser.ParseFile(token.NewFileSet(), filepath.Join(dir, "example_test.go"), nil, parser.ParseComments)

@@ -49,6 +49,7 @@ func importRules(t *testing.T) (rules []importRule) {
 }
 
 func TestNarrowerImports(t *testing.T) {
+	inRoot(t)
 	var all []string
 	for _, r := range rows(t) {
 		all = append(all, r.packages...)

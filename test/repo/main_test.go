@@ -2,17 +2,10 @@
 package repo
 
 import (
-	"log"
-	"os"
 	"testing"
 
 	"github.com/moqmesh/moqmesh/internal/test/testtool"
 )
 
-// TestMain runs the tests in the repository's root.
-func TestMain(m *testing.M) {
-	if err := os.Chdir(testtool.Root()); err != nil {
-		log.Fatal(err)
-	}
-	m.Run()
-}
+// inRoot runs the test in the repository's root. Go's test cache would not notice a change of folder in TestMain.
+func inRoot(t *testing.T) { t.Chdir(testtool.Root()) }

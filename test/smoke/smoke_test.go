@@ -1,4 +1,6 @@
-// Package smoke runs the real programs once, with nothing but Go, so that a green "make test" means that they work together.
+//go:build e2e
+
+// Package smoke has the gate's canaries that need nothing but Go: the real programs work together.
 package smoke
 
 import (

@@ -2,6 +2,7 @@ package main
 
 import (
 	"bufio"
+	"cmp"
 	"encoding/json"
 	"errors"
 	"fmt"
@@ -34,14 +35,23 @@ type report struct {
 	strict  bool // a skip that does not come from package testtool is a failure
 
 	output  map[testID][]string // of tests that have not ended
+	seconds map[testID]float64  // of tests that have passed, without subtests and results from Go's cache
+	cached  int                 // packages whose results came from that cache
 	passed  int
 	failed  []testID
 	reasons map[testID][]string // of failed tests, see lastMessages
 	skipped map[string]int      // by the line that the summary has for them
 }
 
+func newReport(out io.Writer, verbose, strict bool) *report {
+	return &report{
+		out: out, verbose: verbose, strict: strict,
+		output: make(map[testID][]string), seconds: make(map[testID]float64), reasons: make(map[testID][]string), skipped: make(map[string]int),
+	}
+}
+
+// read adds the output of "go test -json". It prints a line for each package that ran, and the output of failed tests.
 func (r *report) read(in io.Reader) error {
-	r.output, r.reasons, r.skipped = make(map[testID][]string), make(map[testID][]string), make(map[string]int)
 	for lines := bufio.NewReader(in); ; {
 		line, err := lines.ReadBytes('\n')
 		if errors.Is(err, io.EOF) && len(line) == 0 {
@@ -72,6 +82,9 @@ func (r *report) handle(e event) {
 		} else {
 			r.endTest(id, e.Action)
 		}
+		if e.Action == "pass" && e.Test != "" && !strings.Contains(e.Test, "/") {
+			r.seconds[id] = e.Elapsed
+		}
 		delete(r.output, id)
 	}
 }
@@ -100,7 +113,12 @@ func (r *report) endTest(id testID, result string) {
 func (r *report) endPackage(id testID, e event) {
 	switch e.Action {
 	case "pass":
-		fmt.Fprintf(r.out, "ok    %-40s %5.1f s\n", id, e.Elapsed)
+		if slices.ContainsFunc(r.output[id], func(line string) bool { return strings.HasSuffix(line, "\t(cached)\n") }) {
+			r.cached++
+			maps.DeleteFunc(r.seconds, func(test testID, _ float64) bool { return test.pkg == id.pkg })
+		} else {
+			fmt.Fprintf(r.out, "ok    %-40s %5.1f s\n", id, e.Elapsed)
+		}
 	case "fail":
 		// After a panic or a timeout, some tests have not ended. Theirs is the output that says why.
 		for _, test := range slices.SortedFunc(maps.Keys(r.output), func(a, b testID) int { return strings.Compare(a.name, b.name) }) {
@@ -136,10 +154,10 @@ func skipReason(output []string) (reason string, accepted bool) {
 			continue
 		}
 		if reason = m[1]; reason == testtool.SlowMessage {
-			return "slow: make full", true
+			return "slow: make suites", true
 		}
 		if reason == testtool.SlowWithRaceMessage {
-			return "slow with the race detector: make long-race", true
+			return "slow with the race detector: make long", true
 		}
 		if reason == testtool.LongOnlyMessage {
 			return "further cases: make long", true
@@ -154,9 +172,26 @@ func skipReason(output []string) (reason string, accepted bool) {
 	return reason, false
 }
 
-// summarize prints the end of the report, and reports whether the run was good.
-func (r *report) summarize() bool {
+// The summary lists up to maxSlowest tests that took at least minSlowSeconds.
+const maxSlowest, minSlowSeconds = 30, 2
+
+// printSlowest lists the slowest tests. Their times include waiting for a processor, and leave out parallel subtests.
+func (r *report) printSlowest() {
+	tests := slices.SortedFunc(maps.Keys(r.seconds), func(a, b testID) int { return cmp.Compare(r.seconds[b], r.seconds[a]) })
+	for _, id := range tests[:min(len(tests), maxSlowest)] {
+		if r.seconds[id] >= minSlowSeconds {
+			_, _ = fmt.Fprintf(r.out, "slow %5.1f s  %s\n", r.seconds[id], id)
+		}
+	}
+}
+
+// summarize prints the end of the report. It returns an error if a test failed or none ran.
+func (r *report) summarize() error {
 	fmt.Fprintln(r.out)
+	r.printSlowest()
+	if r.cached > 0 {
+		_, _ = fmt.Fprintf(r.out, "cached  %3d  packages\n", r.cached)
+	}
 	skipped := 0
 	for _, reason := range slices.Sorted(maps.Keys(r.skipped)) {
 		fmt.Fprintf(r.out, "skipped %3d  %s\n", r.skipped[reason], reason)
@@ -167,8 +202,11 @@ func (r *report) summarize() bool {
 		fmt.Fprint(r.out, strings.Join(r.reasons[id], ""))
 	}
 	fmt.Fprintf(r.out, "%d passed, %d failed, %d skipped\n", r.passed, len(r.failed), skipped)
-	if r.passed+len(r.failed)+skipped == 0 {
-		_, _ = fmt.Fprintln(r.out, "No test ran: check RUN and PKG, and that the test belongs to this target.")
+	switch {
+	case len(r.failed) > 0:
+		return fmt.Errorf("%d failed, the first is %s", len(r.failed), r.failed[0])
+	case r.passed+skipped == 0:
+		return errors.New("no test ran")
 	}
-	return len(r.failed) == 0 && r.passed+skipped > 0
+	return nil
 }

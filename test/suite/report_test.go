@@ -29,16 +29,21 @@ func TestReport(t *testing.T) {
 	if err := os.CopyFS(dir, files); err != nil {
 		t.Fatal(err)
 	}
-	events := map[string]string{}
-	for _, name := range []string{"good", "missing", "needed", "hole", "bad", "crash", "broken"} {
-		cmd := exec.CommandContext(t.Context(), "go", "test", "-json", "-vet=off", "./"+name)
+	goTest := func(args ...string) string {
+		cmd := exec.CommandContext(t.Context(), "go", append([]string{"test", "-json", "-vet=off"}, args...)...)
 		cmd.Dir, cmd.Env = dir, append(os.Environ(), "GOWORK=off")
 		out, err := cmd.Output()
 		if _, failed := errors.AsType[*exec.ExitError](err); err != nil && !failed {
 			t.Fatal(err)
 		}
-		events[name] = string(out)
+		return string(out)
 	}
+	events := map[string]string{}
+	for _, name := range []string{"good", "missing", "needed", "hole", "bad", "crash", "broken"} {
+		events[name] = goTest("-count=1", "./"+name)
+	}
+	goTest("./good") // fills the cache
+	events["again"] = goTest("./good")
 	t.Setenv("MOQMESH_OPTIONAL", "ffmpeg")
 	for _, tc := range []struct {
 		packages     string
@@ -53,17 +58,18 @@ func TestReport(t *testing.T) {
 		{"good bad", false, false, []string{"FAILED m/bad TestA\n    a_test.go:3: want 2\n1 passed, 1 failed, 0 skipped"}},
 		{"crash", false, false, []string{"panic: boom", "FAILED m/crash TestA"}},
 		{"good broken", false, false, []string{"undefined: nonsense", "FAILED m/broken\n"}},
-		{"", false, false, []string{"0 passed", "No test ran"}},
+		{"", false, false, []string{"0 passed"}},
+		{"again", false, true, []string{"cached    1  packages\n1 passed, 0 failed"}},
 	} {
 		var in, out strings.Builder
 		for name := range strings.FieldsSeq(tc.packages) {
 			in.WriteString(events[name])
 		}
-		r := report{out: &out, strict: tc.strict}
+		r := newReport(&out, false, tc.strict)
 		if err := r.read(strings.NewReader(in.String())); err != nil {
 			t.Fatal(err)
 		}
-		if good := r.summarize(); good != tc.good || strings.Contains(out.String(), "chatter") {
+		if good := r.summarize() == nil; good != tc.good || strings.Contains(out.String(), "chatter") {
 			t.Errorf("%q, strict %v: good is %v, with the report\n%s", tc.packages, tc.strict, good, &out)
 		}
 		for _, want := range tc.want {

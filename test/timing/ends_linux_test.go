@@ -20,7 +20,7 @@ import (
 // TestEndsAreCheap ends 100 broadcasts in a full mesh of real relays that share one core, or two: first their
 // publisher leaves, then their relay is killed. Each is compared with announcing them.
 func TestEndsAreCheap(t *testing.T) {
-	testtool.LongOnly(t) // internal/route counts the messages in CI
+	testtool.LongOnly(t) // internal/route counts the messages in a suite
 	for _, size := range []int{30, 50} {
 		t.Run(strconv.Itoa(size), func(t *testing.T) {
 			m := startFullMesh(t, size)

@@ -56,7 +56,7 @@ func TestBehindNginx(t *testing.T) {
 
 // Caddy gets its own certificate for the same name, from the site's authority.
 func TestBehindCaddy(t *testing.T) {
-	testtool.LongOnly(t) // CI has the recipe for nginx
+	testtool.LongOnly(t) // the suite has the recipe for nginx
 	testProxyRecipe(t, func(s *namedSite, h *testnet.Host) *exec.Cmd {
 		const file = "/etc/caddy/Caddyfile"
 		s.writeEtc(file, strings.Replace(recipeBlock(t, "caddy "+file), "{\n", "{\n\tcert_issuer acme "+s.authority.Directory+"\n", 1))

@@ -132,6 +132,7 @@ func NewOn(t testing.TB, host Host, name string, addrs map[string]netip.Addr) *A
 
 func prepare(t testing.TB, host Host, name string) *Authority {
 	t.Helper()
+	testtool.Slow(t)
 	if _, err := program(); err != nil {
 		testtool.Missing(t, "pebble", "go install "+module+": "+err.Error())
 	}

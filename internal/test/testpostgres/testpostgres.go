@@ -89,6 +89,7 @@ func At(addr, database string) string {
 // programs is the folder of the newest PostgreSQL here.
 func programs(t testing.TB) string {
 	t.Helper()
+	testtool.Slow(t)
 	found, _ := filepath.Glob("/usr/lib/postgresql/*/bin/initdb")
 	slices.SortFunc(found, func(a, b string) int { return len(a) - len(b) })
 	if len(found) == 0 {

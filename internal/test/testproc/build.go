@@ -31,7 +31,8 @@ var buildAll = sync.OnceValues(func() (string, error) {
 // Program returns the path of one of our programs; for the name "", their folder.
 func Program(t *testing.T, name string) string {
 	t.Helper()
-	testtool.DependOnTree(t)
+	testtool.Slow(t)
+	testtool.DependOn(t, ".")
 	dir, err := buildAll()
 	if err != nil {
 		t.Fatal(err)

@@ -27,22 +27,33 @@ const (
 // Strict reports whether everything that tests need has to be there.
 func Strict() bool { return os.Getenv("MOQMESH_STRICT") == "1" }
 
-// Find returns the path of a program on the PATH. remedy says how to get it.
+// Find returns the path of a program on the PATH. remedy says how to get it. The test is [Slow], because "make test" needs
+// only Go and Node, and gives the same result on every machine.
 func Find(t testing.TB, name, remedy string) string {
+	t.Helper()
+	Slow(t)
+	DependOn(t, ".")
+	return lookPath(t, name, remedy)
+}
+
+func lookPath(t testing.TB, name, remedy string) string {
 	t.Helper()
 	path, err := exec.LookPath(name)
 	if err != nil {
 		Missing(t, name, remedy)
 	}
-	DependOnTree(t)
 	return path
 }
 
-// Node returns the path of Node.js, in a version that runs our modules and tools.
+// Node returns the path of Node.js, in a version that runs our modules and tools. A quick test names what Node reads in [DependOn].
 func Node(t testing.TB) string {
 	t.Helper()
-	const remedy = "https://nodejs.org, version 20 or newer"
-	node := Find(t, "node", remedy)
+	const remedy = "https://nodejs.org, version 26 or newer"
+	node := lookPath(t, "node", remedy)
+	os.Getenv("MOQMESH_NODE_VERSION") // the Makefile sets it, so that another Node invalidates cached results
+	if !testing.Short() {
+		DependOn(t, ".")
+	}
 	// Before 2.41, glibc can lose a signal to a condition variable that has several waiters (its bug 25847). Node then
 	// hangs at exit, joining libuv's idle workers. Every process that the test starts inherits this setting.
 	if err := os.Setenv("UV_THREADPOOL_SIZE", "1"); err != nil { //nolint:usetesting // parallel tests cannot call t.Setenv
@@ -53,7 +64,7 @@ func Node(t testing.TB) string {
 		t.Fatalf("node --version: %v", err)
 	}
 	var major int
-	if _, err := fmt.Sscanf(string(out), "v%d.", &major); err != nil || major < 20 {
+	if _, err := fmt.Sscanf(string(out), "v%d.", &major); err != nil || major < 26 {
 		Missing(t, "node", remedy)
 	}
 	return node
@@ -81,23 +92,22 @@ func NeedRoot(t testing.TB) {
 	}
 }
 
-// Slow keeps a test that waits or computes for seconds out of "make test". "make full" runs it.
+// Slow keeps a test out of "make test" that takes over half a second, or depends on the machine's speed. The suites run it,
+// also with the race detector.
 func Slow(t testing.TB) {
 	t.Helper()
-	if testing.Short() {
+	SlowUnless(t, Race)
+}
+
+// SlowUnless keeps all cases of a table but the samples out of "make test" and the race detector's suites.
+func SlowUnless(t testing.TB, sample bool) {
+	t.Helper()
+	if testing.Short() && !sample {
 		t.Skipf("%s", SlowMessage)
 	}
 }
 
-// SlowUnless is [Slow] for all cases of a table but the samples, which "make test" runs.
-func SlowUnless(t testing.TB, sample bool) {
-	t.Helper()
-	if !sample {
-		Slow(t)
-	}
-}
-
-// Rounds returns how many rounds a generator runs in this tier: "make test", "make full" or "make long".
+// Rounds returns how many rounds a generator runs in "make test" and with the race detector, in the other suites, and in "make long".
 func Rounds[N int | uint64](short, full, long N) N {
 	switch {
 	case testing.Short():
@@ -108,8 +118,8 @@ func Rounds[N int | uint64](short, full, long N) N {
 	return full
 }
 
-// SlowWithRace keeps a test out of "make race" that computes for a long time under the race detector. "make test" runs
-// it without the detector, "make long-race" with it.
+// SlowWithRace keeps a test out of the race detector's suites that computes for a long time under it. Other suites run
+// it without the detector, "make long" with it.
 func SlowWithRace(t testing.TB) {
 	t.Helper()
 	if Race && testing.Short() {
@@ -118,7 +128,7 @@ func SlowWithRace(t testing.TB) {
 }
 
 // TuneForSimulation is for the TestMain of a package whose tests run in simulated time. They make much garbage on a
-// small heap, and spend half of their CPU time waking other processors. So "make test" and "make full", which keep all
+// small heap, and spend half of their CPU time waking other processors. So "make test" and the suites, which keep all
 // processors busy with packages, give them one; the race detector and "make long" run them on all.
 func TuneForSimulation() {
 	debug.SetGCPercent(400)

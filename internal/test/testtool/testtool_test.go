@@ -32,7 +32,7 @@ func TestMissingFailsWhereStrict(t *testing.T) {
 		t.Setenv("MOQMESH_STRICT", tc.strict)
 		t.Setenv("MOQMESH_OPTIONAL", tc.optional)
 		e := &ender{TB: t}
-		Find(e, "no-such-program", "nothing helps")
+		lookPath(e, "no-such-program", "nothing helps")
 		if e.how != tc.want {
 			t.Errorf("%+v: the test %s", tc, e.how)
 		}

@@ -4,7 +4,6 @@ import (
 	"io/fs"
 	"os"
 	"path/filepath"
-	"strings"
 	"sync"
 	"testing"
 )
@@ -23,24 +22,37 @@ var root = func() string {
 // Root returns the absolute path of a file or folder of the repository.
 func Root(elem ...string) string { return filepath.Join(append([]string{root}, elem...)...) }
 
-// DependOnTree makes any change in the repository invalidate the cached result of this package's tests. Tests call it
-// when another process reads our files or was built from them, which "go test" cannot see. It does see the folders
-// that the test itself opens, and hashes the size and time of their entries (cmd/go/internal/test, hashOpen).
-func DependOnTree(t testing.TB) {
+// Generated reports whether a folder, named from the repository's root, is hidden or has what was installed or built.
+func Generated(folder string) bool {
+	name := filepath.Base(folder)
+	return name[0] == '.' || name == "node_modules" || name == "target" || name == "__pycache__" || folder == "bin" || folder == "dist"
+}
+
+// DependOn names files and folders of the repository that another process reads for the test, or was built from; "." is all
+// of it. A change in them then invalidates the cached result of the package's tests. "go test" sees only what the test itself
+// opens, and hashes the size and time of a folder's entries (cmd/go/internal/test, hashOpen). The suite "cache" finds what is missing.
+func DependOn(t testing.TB, paths ...string) {
 	t.Helper()
-	if err := openFolders(); err != nil {
-		t.Fatal(err)
+	for _, path := range paths {
+		if _, done := opened.LoadOrStore(path, true); done {
+			continue
+		}
+		err := fs.WalkDir(os.DirFS(root), path, func(name string, d fs.DirEntry, err error) error {
+			switch {
+			case name == path:
+				return err
+			case os.IsNotExist(err): // removed during the walk
+				return nil
+			case err == nil && d.IsDir() && Generated(name):
+				return fs.SkipDir
+			}
+			return err
+		})
+		if err != nil {
+			t.Fatal(err)
+		}
 	}
 }
 
-var openFolders = sync.OnceValue(func() error {
-	return filepath.WalkDir(root, func(path string, d fs.DirEntry, err error) error {
-		if os.IsNotExist(err) { // removed during the walk
-			return nil
-		}
-		if err == nil && d.IsDir() && path != root && (strings.HasPrefix(d.Name(), ".") || d.Name() == "node_modules" || d.Name() == "target") {
-			return fs.SkipDir
-		}
-		return err
-	})
-})
+// opened has the paths that [DependOn] has walked.
+var opened sync.Map

@@ -10,9 +10,9 @@ import (
 	"time"
 )
 
-// TestDependOnTree runs "go test" in a module of its own. The result comes from the cache until a file changes that
-// the test neither imports nor opens.
-func TestDependOnTree(t *testing.T) {
+// TestDependOn runs "go test" in a module of its own. The result comes from the cache until a file changes that
+// the test has named, but neither imports nor opens.
+func TestDependOn(t *testing.T) {
 	Slow(t)
 	source, err := os.ReadFile("tree.go")
 	if err != nil {
@@ -22,8 +22,10 @@ func TestDependOnTree(t *testing.T) {
 	if err := os.CopyFS(dir, fstest.MapFS{
 		"go.mod":             {Data: []byte("module example.com/a\ngo 1.26\n")},
 		"cmd/a/main.go":      {Data: []byte("package main\n")},
+		"data/input":         {},
+		"data/other":         {},
 		"tool/tree.go":       {Data: source},
-		"tool/using_test.go": {Data: []byte("package testtool\nimport \"testing\"\nfunc TestA(t *testing.T) { DependOnTree(t) }\n")},
+		"tool/using_test.go": {Data: []byte("package testtool\nimport \"testing\"\nfunc TestA(t *testing.T) { DependOn(t, \"cmd\", \"data/input\") }\n")},
 	}); err != nil {
 		t.Fatal(err)
 	}
@@ -39,10 +41,12 @@ func TestDependOnTree(t *testing.T) {
 	if cached() || !cached() {
 		t.Fatal("want the second run from the cache, and only that one")
 	}
-	if err := os.Chtimes(filepath.Join(dir, "cmd/a/main.go"), time.Time{}, time.Now().Add(-time.Hour)); err != nil {
-		t.Fatal(err)
-	}
-	if cached() {
-		t.Error("the result came from the cache after a program had changed")
+	for file, stays := range map[string]bool{"cmd/a/main.go": false, "data/input": false, "data/other": true} {
+		if err := os.Chtimes(filepath.Join(dir, file), time.Time{}, time.Now().Add(-time.Hour)); err != nil {
+			t.Fatal(err)
+		}
+		if got := cached(); got != stays {
+			t.Errorf("after a change of %s the result is cached: %v, want %v", file, got, stays)
+		}
 	}
 }

@@ -1,0 +1,87 @@
+package main
+
+import (
+	"errors"
+	"fmt"
+	"os"
+	"os/exec"
+	"slices"
+	"strings"
+	"time"
+
+	"github.com/moqmesh/moqmesh/internal/test/testtool"
+)
+
+// run prepares the suite and makes its calls. The time that it returns leaves out the preparation.
+func (s suite) run(calls []call, o options) (time.Duration, error) {
+	// A suite that installs what it needs has no excuse for skipping a test.
+	installs := len(s.needs) > 0 && os.Getenv("MOQMESH_STRICT") != "0"
+	if installs {
+		if err := prepare(testtool.Root(".ci/install"), s.needs); err != nil {
+			return 0, err
+		}
+	}
+	if len(s.builds) > 0 {
+		if err := prepare("make", append([]string{"--no-print-directory"}, s.builds...)); err != nil {
+			return 0, err
+		}
+	}
+	began := time.Now()
+	r := newReport(os.Stdout, o.verbose, installs || testtool.Strict())
+	var errs error
+	for _, c := range calls {
+		cmd := s.command(c, o)
+		if r.strict {
+			cmd.Env = append(cmd.Env, "MOQMESH_STRICT=1")
+		}
+		errs = errors.Join(errs, r.follow(cmd))
+	}
+	if err := r.summarize(); err != nil {
+		return time.Since(began), err
+	}
+	return time.Since(began), errs
+}
+
+func prepare(program string, args []string) error {
+	cmd := exec.Command(program, args...)
+	cmd.Stdin, cmd.Stdout, cmd.Stderr = os.Stdin, os.Stdout, os.Stderr
+	if err := cmd.Run(); err != nil {
+		return fmt.Errorf("%s: %w", strings.Join(cmd.Args, " "), err)
+	}
+	return nil
+}
+
+// command returns the "go test" of a call. Vetting is left to "make lint".
+func (s suite) command(c call, o options) *exec.Cmd {
+	args := slices.Concat([]string{"test", "-json", "-vet=off", "-tags=" + strings.Join(s.mode.tags, ",")}, strings.Fields(s.mode.flags))
+	if s.mode.short {
+		args = append(args, "-short")
+	}
+	if o.count > 0 {
+		args = append(args, fmt.Sprint("-count=", o.count))
+	}
+	if c.run != "" {
+		args = append(args, "-run="+c.run)
+	}
+	cmd := exec.Command("go", append(args, c.packages...)...)
+	cmd.Env, cmd.Stderr = os.Environ(), os.Stderr
+	for _, setting := range s.mode.env {
+		cmd.Env = append(cmd.Env, os.ExpandEnv(setting))
+	}
+	return cmd
+}
+
+// follow runs a "go test -json", and adds what it prints to the report.
+func (r *report) follow(cmd *exec.Cmd) error {
+	events, err := cmd.StdoutPipe()
+	if err != nil {
+		return err
+	}
+	if err := cmd.Start(); err != nil {
+		return err
+	}
+	if err := errors.Join(r.read(events), cmd.Wait()); err != nil {
+		return fmt.Errorf("go test: %w", err)
+	}
+	return nil
+}
