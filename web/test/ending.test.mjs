@@ -9,6 +9,7 @@ globalThis.document = { hidden: false };
 
 /** A film that plays a live broadcast. The test holds its announcements and each subscription to its catalog. */
 async function watching(t) {
+  t.mock.timers.enable({ apis: ["setInterval"] }); // on a slow machine, the film would otherwise ask its engine, which is only a stub
   const announcements = new TransformStream(), writer = announcements.writable.getWriter();
   const catalogs = [], left = new AbortController();
   t.mock.method(Session.prototype, "setup", async () => {});
