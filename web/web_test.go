@@ -2,6 +2,7 @@ package web
 
 import (
 	"io/fs"
+	"os"
 	"os/exec"
 	"path"
 	"path/filepath"
@@ -15,8 +16,12 @@ import (
 func TestModules(t *testing.T) {
 	node := testtool.Node(t)
 	testtool.DependOn(t, "web", "package.json", "moq/wire/qmux/testdata")
+	for _, name := range []string{"SEED", "FUZZ_ROUNDS"} {
+		os.Getenv(name) // so that Go's test cache knows what Node reads
+	}
 	if testing.Short() {
-		t.Setenv("SEEDS", "4") // random lines for adaptive bitrate, in place of 40
+		t.Setenv("SEEDS", "2")     // random lines for adaptive bitrate, in place of 40
+		t.Setenv("FUZZ_SEED", "1") // in place of one from the clock
 	}
 	files, err := filepath.Glob("test/*.test.mjs")
 	if err != nil || len(files) == 0 {

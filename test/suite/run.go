@@ -59,6 +59,8 @@ func (s suite) command(c call, o options) *exec.Cmd {
 	}
 	if o.count > 0 {
 		args = append(args, fmt.Sprint("-count=", o.count))
+	} else if s.mode == cached && os.Getenv("QUIC_GO_FAST_PATH") != "" { // quic-go reads it before Go's cache is watching
+		args = append(args, "-count=1")
 	}
 	if c.run != "" {
 		args = append(args, "-run="+c.run)
