@@ -11,6 +11,7 @@ import (
 
 	"github.com/quic-go/quic-go"
 
+	"github.com/moqmesh/moqmesh/internal/test/testtool"
 	"github.com/moqmesh/moqmesh/moq/transport"
 )
 
@@ -48,6 +49,7 @@ func hold(t *testing.T, cfg HoldConfig) (end func() Held) {
 
 // TestIdleSessionsCostLittle bounds what an idle session takes on both ends together.
 func TestIdleSessionsCostLittle(t *testing.T) {
+	testtool.Slow(t)
 	const sessions, bound = 100, 400 << 10
 	addr := serve(t)
 	heap := func() uint64 {

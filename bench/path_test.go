@@ -14,6 +14,7 @@ import (
 
 	"github.com/moqmesh/moqmesh/internal/lab/netpath"
 	"github.com/moqmesh/moqmesh/internal/lab/udpproxy"
+	"github.com/moqmesh/moqmesh/internal/test/testtool"
 )
 
 func pathConfig(url string) PathConfig {
@@ -25,6 +26,7 @@ func pathConfig(url string) PathConfig {
 
 // TestBadPaths plays a stream through a relay and a bottleneck that two downloads want as well.
 func TestBadPaths(t *testing.T) {
+	testtool.Slow(t)
 	for scheme, name := range map[string]string{"moqt": "raw QUIC", "https": "WebTransport"} {
 		t.Run(scheme, func(t *testing.T) {
 			t.Parallel()

@@ -148,6 +148,7 @@ func TestRestrict(t *testing.T) {
 // TestAdvertsWithoutEnd: a peer that announces a thousand other relays a second, each for half a second, costs a bounded
 // number of dials and lines, and keeps nobody from the peers that the configuration has.
 func TestAdvertsWithoutEnd(t *testing.T) {
+	testtool.Slow(t)
 	testtool.SlowWithRace(t)
 	cfg := static(t, "https://a.example/")
 	cfg.Node, cfg.Mesh = "https://b.example/", true

@@ -17,6 +17,7 @@ import (
 	"github.com/moqmesh/moqmesh/internal/test/simlink"
 	"github.com/moqmesh/moqmesh/internal/test/testcert"
 	"github.com/moqmesh/moqmesh/internal/test/testlog"
+	"github.com/moqmesh/moqmesh/internal/test/testtool"
 	"github.com/moqmesh/moqmesh/moq"
 	"github.com/moqmesh/moqmesh/moq/client"
 	"github.com/moqmesh/moqmesh/moq/session"
@@ -264,6 +265,7 @@ func TestPartition(t *testing.T) {
 
 // Two that know each other only by gossip find each other again though the rendezvous is gone for good.
 func TestPartitionWithoutRendezvous(t *testing.T) {
+	testtool.Slow(t)
 	inMesh(t, func(m *mesh) {
 		rendezvous := m.start(9)
 		m.start(1, 9)

@@ -17,6 +17,7 @@ var clustered = []moqt.Version{moqt.Draft17, moqt.Draft18, moqt.Draft20, moqt.Dr
 func eachDraft(t *testing.T, links []string, test func(t *testing.T, m *simmesh.Mesh)) {
 	for _, v := range append([]moqt.Version{moqt.Draft14, moqt.Draft16}, clustered...) {
 		t.Run(v.String(), func(t *testing.T) {
+			testtool.SlowUnless(t, v == clustered[0])
 			inBubble(t, func(t *testing.T) {
 				m := simmesh.Prepare(t, latency, links...)
 				m.Speak(v)

@@ -11,6 +11,7 @@ import (
 // TestDrainsGoWrong: relays are stopped in the worst moment. While a leaving relay is the only way it serves, and the
 // viewers lose nothing that comes within the time for which groups are kept.
 func TestDrainsGoWrong(t *testing.T) {
+	testtool.Slow(t)
 	const notice = 8 * time.Second // between GOAWAY and the end of the process
 	diamond := []string{"b-a", "d-b", "c-a", "d-c:5"}
 	tests := map[string]struct {

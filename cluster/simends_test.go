@@ -14,6 +14,7 @@ import (
 // TestEndIsHeardOnce: 34 relays with few links of 1 to 103 ms. Each client of each relay hears of the end of a
 // broadcast and of nothing before, whether the relays know each other by credentials or not.
 func TestEndIsHeardOnce(t *testing.T) {
+	testtool.Slow(t)
 	testtool.SlowWithRace(t)
 	for name, public := range map[string]bool{"peers": false, "public": true} {
 		t.Run(name, func(t *testing.T) {

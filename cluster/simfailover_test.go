@@ -80,21 +80,13 @@ func (s show) ends(gap time.Duration) simmesh.Playout {
 	return out
 }
 
-// raceOnlyCrash keeps every fault but the crash of a relay out of the race detector's suites.
-func raceOnlyCrash(t *testing.T, f fault) {
-	t.Helper()
-	if f.name != "relay" {
-		testtool.SlowWithRace(t)
-	}
-}
-
 func TestFailover(t *testing.T) {
 	for _, f := range faults {
 		if f.name == "from the edge" && !transport.DelayBased() {
 			f.gap = 1200 * ms // quic-go as it is does not show acknowledgements
 		}
 		t.Run(f.name, func(t *testing.T) {
-			raceOnlyCrash(t, f)
+			testtool.SlowUnless(t, f.name == "relay")
 			inBubble(t, func(t *testing.T) {
 				s := startShow(t, simmesh.Prepare(t, latency, diamond...), film)
 				via(t, s.got, "a")
@@ -118,6 +110,7 @@ func TestFailover(t *testing.T) {
 }
 
 func TestFailoverInEveryProtocol(t *testing.T) {
+	testtool.Slow(t)
 	testtool.SlowWithRace(t)
 	for name, speak := range map[string]func(m *simmesh.Mesh){
 		"without prices":      func(m *simmesh.Mesh) { m.SpeakLite(lite.V05) },
@@ -141,6 +134,7 @@ func TestFailoverInEveryProtocol(t *testing.T) {
 }
 
 func TestFlappingLinkIsDamped(t *testing.T) {
+	testtool.Slow(t)
 	testtool.SlowWithRace(t)
 	for _, link := range []string{"e-a", "a-o"} {
 		inBubble(t, func(t *testing.T) {
@@ -162,7 +156,7 @@ func TestFlappingLinkIsDamped(t *testing.T) {
 func TestProtection(t *testing.T) {
 	for _, f := range faults {
 		t.Run(f.name, func(t *testing.T) {
-			raceOnlyCrash(t, f)
+			testtool.SlowUnless(t, f.name == "relay")
 			inBubble(t, func(t *testing.T) {
 				s := startShow(t, protect(simmesh.Prepare(t, latency, diamond...)), film)
 				for name, want := range map[string]route.Protection{"e": route.Protected, "a": route.NoViewers, "b": route.NoViewers} {

@@ -120,6 +120,7 @@ func TestFleetLosesAnOrigin(t *testing.T) {
 // TestProtectedInAFleet: edges pull the second copy over their spare links, so the death of an origin other than the
 // publisher's shows nowhere.
 func TestProtectedInAFleet(t *testing.T) {
+	testtool.Slow(t)
 	testtool.SlowWithRace(t)
 	for _, dead := range regions[1:] {
 		inBubble(t, func(t *testing.T) {
@@ -143,6 +144,7 @@ func TestProtectedInAFleet(t *testing.T) {
 
 // TestEdgeIsNoWayBetweenOrigins: an origin that has lost all others gets nothing from its edge, which still serves.
 func TestEdgeIsNoWayBetweenOrigins(t *testing.T) {
+	testtool.Slow(t)
 	testtool.SlowWithRace(t)
 	inBubble(t, func(t *testing.T) {
 		f := startFleet(t, noPairs)

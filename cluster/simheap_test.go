@@ -60,6 +60,7 @@ var endings = map[string]func(context.Context, watched){
 // TestEndLeavesNothing compares the heap before and after many broadcasts, over sessions that stay open. A single QUIC
 // stream that is never closed takes over 1 kB.
 func TestEndLeavesNothing(t *testing.T) {
+	testtool.Slow(t)
 	testtool.SlowWithRace(t)
 	const tolerance = 500 // bytes for each broadcast, since maps and queues do not shrink
 	for protocol, speak := range linkProtocols {

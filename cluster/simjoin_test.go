@@ -13,6 +13,7 @@ import (
 // TestAllJoinAtOnce has viewers come to all relays of a mesh within a moment, in the middle of a group. Subscriptions
 // begin, change and move then, all the way up; nobody loses a group, or the end of one, that has begun to come.
 func TestAllJoinAtOnce(t *testing.T) {
+	testtool.Slow(t)
 	testtool.SlowWithRace(t)
 	rounds := testtool.Rounds(4, 8, 20)
 	for name, links := range map[string][]string{

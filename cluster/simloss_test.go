@@ -11,6 +11,7 @@ import (
 
 // TestFiguresOfTheMediaDirection: the relay that pulls sees the loss and the delay of what comes towards it.
 func TestFiguresOfTheMediaDirection(t *testing.T) {
+	testtool.Slow(t)
 	testtool.SlowWithRace(t)
 	inBubble(t, func(t *testing.T) {
 		m := simmesh.Prepare(t, latency, "b-a:auto", "c-a:auto")

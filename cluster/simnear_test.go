@@ -31,6 +31,7 @@ func TestNearOrigin(t *testing.T) {
 
 // TestProtectedAtANearOrigin: the death of an origin other than the publisher's shows nowhere, not even that of home.
 func TestProtectedAtANearOrigin(t *testing.T) {
+	testtool.Slow(t)
 	testtool.SlowWithRace(t)
 	for name, costs := range map[string]string{"spare links": noPairs, "priced pairs": allPairs} {
 		for _, c := range [][2]string{{"south", "east"}, {"south", "west"}, {"west", "east"}, {"west", "south"}} {

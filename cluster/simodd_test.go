@@ -15,6 +15,7 @@ import (
 // any order and at any moment. When all are there again the viewers see the broadcast, and nobody pulls
 // it who does not need to.
 func TestOddOrders(t *testing.T) {
+	testtool.Slow(t)
 	testtool.SlowWithRace(t)
 	for seed := range testtool.Rounds[uint64](1, 2, 6) {
 		t.Run(fmt.Sprint(seed), func(t *testing.T) {

@@ -69,6 +69,7 @@ func TestRerouteAfterCut(t *testing.T) {
 
 // The relay in the middle dies instead of its link.
 func TestRerouteAfterCrash(t *testing.T) {
+	testtool.Slow(t)
 	inBubble(t, func(t *testing.T) {
 		m := simmesh.New(t, latency, "a-b", "b-d", "a-c:2", "c-d")
 		p := m.Publish("a", cam)
@@ -169,6 +170,7 @@ func TestHundredCostChanges(t *testing.T) {
 // TestPublisherReturns: the publisher's packets are lost, and it comes back before that is noticed. Its
 // viewers go on at once, with the groups of the time between, whether it is the same process or another one.
 func TestPublisherReturns(t *testing.T) {
+	testtool.Slow(t)
 	testtool.SlowWithRace(t)
 	for _, at := range []string{"a", "b"} {
 		t.Run("the same, at "+at, func(t *testing.T) {

@@ -24,6 +24,7 @@ const (
 // A link carries three quarters of two equal broadcasts. Whatever priorities the viewer of one asks for, the other gets
 // half of the link, with its audio first.
 func TestBroadcastsShareAFullLink(t *testing.T) {
+	testtool.Slow(t)
 	if !transport.DelayBased() {
 		t.Skip("unmodified quic-go has no flows")
 	}

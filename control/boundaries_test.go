@@ -12,6 +12,7 @@ import (
 	"github.com/moqmesh/moqmesh/control/internal/ownership"
 	"github.com/moqmesh/moqmesh/control/internal/store"
 	"github.com/moqmesh/moqmesh/internal/fleet"
+	"github.com/moqmesh/moqmesh/internal/test/testtool"
 )
 
 func TestOperatorIsToldOfExposedStreams(t *testing.T) {
@@ -74,6 +75,7 @@ func TestRewindIsNoNameForAStream(t *testing.T) {
 
 // A relay whose agent lags still has the deleted stream's publisher, whom the successor's viewers would get at every relay.
 func TestSuccessorWaitsForALaggingRelay(t *testing.T) {
+	testtool.Slow(t)
 	t.Parallel()
 	i := start(t, fleetSettings(t))
 	_, key := i.account()

@@ -23,6 +23,7 @@ import (
 	"github.com/moqmesh/moqmesh/internal/controlapi/apitypes"
 	"github.com/moqmesh/moqmesh/internal/fleet"
 	"github.com/moqmesh/moqmesh/internal/test/testpostgres"
+	"github.com/moqmesh/moqmesh/internal/test/testtool"
 )
 
 // oneServer is the fleet of "moqmesh up", with the default timing.
@@ -285,6 +286,7 @@ func TestLiveStreamWithoutTranscoder(t *testing.T) {
 }
 
 func TestHealthFollowsWhatServes(t *testing.T) {
+	testtool.Slow(t)
 	expired := having(condition.CertificateExpired, "tls.cert", "")
 	for want, fault := range map[string]func(*reporting){
 		"no relay takes new viewers; no relay takes publishers": func(r *reporting) { delete(r.relays, "origin") },

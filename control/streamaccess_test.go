@@ -8,11 +8,13 @@ import (
 	"github.com/moqmesh/moqmesh/control/heartbeat"
 	"github.com/moqmesh/moqmesh/internal/controlapi/apitypes"
 	"github.com/moqmesh/moqmesh/internal/controlapi/tokenid"
+	"github.com/moqmesh/moqmesh/internal/test/testtool"
 )
 
 var hlsServer = apitypes.ServiceReport{Kind: apitypes.HLSService, URLs: []string{"https://hls.example/"}}
 
 func TestWhoGetsHLS(t *testing.T) {
+	testtool.Slow(t)
 	for _, c := range []struct {
 		withSeats     bool
 		fields        string

@@ -31,6 +31,7 @@ func TestRestartKeepsThePlan(t *testing.T) {
 }
 
 func TestUnusablePlanIsReplaced(t *testing.T) {
+	testtool.Slow(t)
 	for name, spoil := range map[string]func(string) string{
 		"cut short":       func(note string) string { return note[:len(note)/2] },
 		"newer":           strings.NewReplacer(`"format":1`, `"format":2`).Replace,

@@ -17,6 +17,7 @@ import (
 	"github.com/moqmesh/moqmesh/control/heartbeat"
 	"github.com/moqmesh/moqmesh/control/internal/store"
 	"github.com/moqmesh/moqmesh/internal/test/golden"
+	"github.com/moqmesh/moqmesh/internal/test/testtool"
 	"github.com/moqmesh/moqmesh/token"
 )
 
@@ -69,6 +70,7 @@ func moveToNow(t *testing.T, at string) (by time.Duration) {
 // TestReleasedStores: with the store of each release this API gives the same responses, and relays accept the issued
 // tokens.
 func TestReleasedStores(t *testing.T) {
+	testtool.Slow(t)
 	for _, schema := range []string{"schema-1", "schema-9", "schema-17", "schema-23", "schema-35"} {
 		t.Run(schema, func(t *testing.T) { testReleasedStore(t, "internal/store/testdata/"+schema+"/") })
 	}

@@ -133,6 +133,7 @@ func (c syncCase) check(t *testing.T, way string) error {
 
 // TestLipSync: whatever the clock of one track does, what was captured together is played together, and no frame is lost.
 func TestLipSync(t *testing.T) {
+	testtool.Slow(t)
 	slight := syncCase{slow: 0.002, synced: 40, length: 90}
 	if testtool.Long {
 		slight = syncCase{slow: 0.0001, synced: 800, length: 7200}

@@ -15,6 +15,7 @@ import (
 	"github.com/moqmesh/moqmesh/control/heartbeat"
 	"github.com/moqmesh/moqmesh/control/live"
 	"github.com/moqmesh/moqmesh/internal/controlapi/apitypes"
+	"github.com/moqmesh/moqmesh/internal/test/testtool"
 	"github.com/moqmesh/moqmesh/relay/admin"
 )
 
@@ -75,10 +76,8 @@ func TestBeatTellsHowTheRelayIs(t *testing.T) {
 
 // The API always learns the exact list of sessions, whatever is lost on the way.
 func TestTalkAgreesWithTheAPI(t *testing.T) {
-	seed := rand.Uint64()
-	t.Logf("seed %d", seed)
-	r := rand.New(rand.NewPCG(seed, 0))
-	for range 50 {
+	r := rand.New(rand.NewPCG(1, 0))
+	for range testtool.Rounds(50, 200, 5000) {
 		builder, api, now := beatBuilder{node: "n", instance: "i"}, live.New(), []string{}
 		beat := func(read, replied bool) {
 			b := builder.beat(noon, seeing(now...), done{})

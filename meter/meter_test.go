@@ -18,6 +18,7 @@ import (
 	"github.com/moqmesh/moqmesh/control/heartbeat"
 	"github.com/moqmesh/moqmesh/internal/tasklog"
 	"github.com/moqmesh/moqmesh/internal/test/testdisk"
+	"github.com/moqmesh/moqmesh/internal/test/testtool"
 	"github.com/moqmesh/moqmesh/internal/usage/usageupload"
 )
 
@@ -119,6 +120,7 @@ func TestMeterRepairsTheScopeFile(t *testing.T) {
 
 // If an API fails in any way, the agent retries soon, changes nothing at the relay, and does not delay other APIs.
 func TestMeterBadAPI(t *testing.T) {
+	testtool.Slow(t)
 	for name, fault := range map[string]func(w http.ResponseWriter, req *http.Request){
 		"slow":    func(_ http.ResponseWriter, req *http.Request) { <-req.Context().Done() },
 		"down":    func(w http.ResponseWriter, _ *http.Request) { w.WriteHeader(502) },
@@ -231,6 +233,7 @@ func TestMeterFullDisk(t *testing.T) {
 
 // An older API rejects a heartbeat with an unknown field.
 func TestOlderAPI(t *testing.T) {
+	testtool.Slow(t)
 	bubble(t, func(t *testing.T, f folder, h *host, api *fakeAPI) {
 		api.reply = heartbeat.Reply{Scope: scope(1, scope1)}
 		var refused atomic.Int32

@@ -11,6 +11,7 @@ import (
 	"testing"
 	"time"
 
+	"github.com/moqmesh/moqmesh/internal/test/testtool"
 	"github.com/moqmesh/moqmesh/internal/timing"
 )
 
@@ -35,6 +36,7 @@ func wantRoundTrips(t *testing.T, api *fakeAPI, want map[string]float64) {
 }
 
 func TestProbesAreReportedToThoseWhoAsk(t *testing.T) {
+	testtool.Slow(t)
 	bubble(t, func(t *testing.T, f folder, h *host, api *fakeAPI) {
 		second, third := &fakeAPI{}, &fakeAPI{}
 		h.apis["second"], h.apis["third"] = second, third

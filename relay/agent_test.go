@@ -15,6 +15,7 @@ import (
 	"time"
 
 	"github.com/moqmesh/moqmesh/internal/test/testcert"
+	"github.com/moqmesh/moqmesh/internal/test/testtool"
 	"github.com/moqmesh/moqmesh/moq/session"
 	"github.com/moqmesh/moqmesh/relay/admin"
 	"github.com/moqmesh/moqmesh/relay/conf"
@@ -136,6 +137,7 @@ func TestAdminState(t *testing.T) {
 
 // A relay says why it lacks a link that it should have, without the token in the URL.
 func TestAdminTrouble(t *testing.T) {
+	testtool.Slow(t)
 	api := httptest.NewServer(http.NotFoundHandler())
 	defer api.Close()
 	for want, settings := range map[string]edit{
@@ -164,6 +166,7 @@ func TestAdminSaysWhetherTreesAreFollowed(t *testing.T) {
 
 // A relay whose own client certificate has ended says so, and not only that others turn it away.
 func TestAdminNamesTheEndedCertificate(t *testing.T) {
+	testtool.Slow(t)
 	ca := testcert.NewCA(t, "ca")
 	old := ca.Issue(t, testcert.Request{CommonName: "edge", Usage: x509.ExtKeyUsageClientAuth, NotAfter: time.Now().Add(-time.Minute)})
 	n := start(t, withAgent(t, newScopeFile(t), ""), presents(t, old), func(c *conf.Relay) {

@@ -7,12 +7,14 @@ import (
 	"testing"
 	"time"
 
+	"github.com/moqmesh/moqmesh/internal/test/testtool"
 	"github.com/moqmesh/moqmesh/moq/wire/lite"
 )
 
 // Viewers come, renew and leave in a hurry while the relay fills up, is cordoned and has room
 // again. It knows at any time who has a place, and in the end that nobody has.
 func TestAdmissionUnderChurn(t *testing.T) {
+	testtool.Slow(t)
 	k, file := signer(t, "root")
 	n := start(t, judging, withKey(file))
 	n.sessions.Overlap = 5 * time.Millisecond

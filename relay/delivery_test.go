@@ -12,6 +12,7 @@ import (
 	"testing"
 	"time"
 
+	"github.com/moqmesh/moqmesh/internal/test/testtool"
 	"github.com/moqmesh/moqmesh/moq"
 	"github.com/moqmesh/moqmesh/moq/client"
 	"github.com/moqmesh/moqmesh/moq/session"
@@ -142,6 +143,7 @@ func TestCatalogForLateViewers(t *testing.T) {
 
 // A viewer that stops reading loses groups, and costs others nothing.
 func TestSlowViewer(t *testing.T) {
+	testtool.Slow(t)
 	for _, scheme := range allTransports {
 		t.Run(scheme, func(t *testing.T) {
 			t.Parallel()

@@ -10,6 +10,7 @@ import (
 	"testing"
 	"time"
 
+	"github.com/moqmesh/moqmesh/internal/test/testtool"
 	"github.com/moqmesh/moqmesh/moq/client"
 	"github.com/moqmesh/moqmesh/moq/session"
 	"github.com/moqmesh/moqmesh/moq/session/ietf"
@@ -27,6 +28,7 @@ func speakingDraft(v moqt.Version) func(*client.Config) {
 
 // One relay joins clients of both protocols, over every transport and at any path.
 func TestEveryDraftOnEveryTransport(t *testing.T) {
+	testtool.Slow(t)
 	n := start(t)
 	for _, v := range protocol.Finished.Moqt {
 		for _, scheme := range allTransports {

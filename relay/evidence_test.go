@@ -18,6 +18,7 @@ import (
 	"github.com/moqmesh/moqmesh/internal/observe"
 	"github.com/moqmesh/moqmesh/internal/quicbuild"
 	"github.com/moqmesh/moqmesh/internal/test/simlink"
+	"github.com/moqmesh/moqmesh/internal/test/testtool"
 	"github.com/moqmesh/moqmesh/moq"
 	"github.com/moqmesh/moqmesh/moq/client"
 	"github.com/moqmesh/moqmesh/moq/wire/lite"
@@ -257,6 +258,7 @@ var badLines = map[string]simlink.Line{
 }
 
 func TestEvidenceOfAViewersLine(t *testing.T) {
+	testtool.Slow(t)
 	for name, line := range badLines {
 		t.Run(name, func(t *testing.T) {
 			inStudio(t, func(t *testing.T, s *studio) {

@@ -25,6 +25,7 @@ func (n *node) why(t *testing.T, name string) topology.Why {
 
 // TestOperatorSeesFailover: a broadcast is protected by a reload, and then loses the relay that serves it.
 func TestOperatorSeesFailover(t *testing.T) {
+	testtool.Slow(t)
 	t.Parallel()
 	origin := hub(t)
 	middles := map[string]*node{}

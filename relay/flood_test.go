@@ -14,6 +14,7 @@ import (
 
 	"github.com/quic-go/quic-go"
 
+	"github.com/moqmesh/moqmesh/internal/test/testtool"
 	"github.com/moqmesh/moqmesh/moq/session"
 	"github.com/moqmesh/moqmesh/moq/transport"
 	"github.com/moqmesh/moqmesh/moq/wire/lite"
@@ -116,6 +117,7 @@ func silent(t *testing.T, n *node, count int) (closed *atomic.Int64) {
 // Peers that begin and do not go on cost the others nothing while they last, and are
 // let go in time: half requests, half handshakes, sessions without SETUP.
 func TestSlowPeersLeaveOthersAlone(t *testing.T) {
+	testtool.Slow(t)
 	n := start(t, withTimeout(time.Second))
 	w := dial(t, n.url("moqt", "/")).publish(t, "x", "video")
 	viewers := make([]*party, len(allTransports))

@@ -165,6 +165,7 @@ func TestForwardingIsTimed(t *testing.T) {
 
 // What closed is never more than what opened, also while both change.
 func TestClosedNeverAboveOpened(t *testing.T) {
+	testtool.Slow(t)
 	testtool.SlowWithRace(t)
 	n := start(t)
 	var stop atomic.Bool

@@ -97,6 +97,7 @@ func needGrants(t *testing.T) {
 
 // A link carries more tracks than the limit on streams allows a client, in both directions.
 func TestLinksNeedNoStreamLimit(t *testing.T) {
+	testtool.Slow(t)
 	for _, c := range []struct{ scheme, version string }{
 		{"moqt", ""}, {"https", ""}, {"ws", ""}, {"tcp", ""}, {"moqt", "moq-transport-18"},
 	} {

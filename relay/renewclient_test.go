@@ -14,6 +14,7 @@ import (
 	"time"
 
 	"github.com/moqmesh/moqmesh/internal/test/simlink"
+	"github.com/moqmesh/moqmesh/internal/test/testtool"
 	"github.com/moqmesh/moqmesh/moq"
 	"github.com/moqmesh/moqmesh/moq/client"
 	"github.com/moqmesh/moqmesh/moq/session"
@@ -138,6 +139,7 @@ func writePaced(w *moq.TrackWriter, group, frames int) error {
 // A publisher and a viewer outlast their tokens without losing a frame: within their sessions where the version allows
 // that, and otherwise by changing sessions.
 func TestClientsOutlastTheirTokens(t *testing.T) {
+	testtool.Slow(t)
 	k, file := signer(t, "root")
 	for _, c := range []struct {
 		version, scheme string

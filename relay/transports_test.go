@@ -19,6 +19,7 @@ import (
 	"github.com/quic-go/quic-go/http3"
 
 	"github.com/moqmesh/moqmesh/internal/config"
+	"github.com/moqmesh/moqmesh/internal/test/testtool"
 	"github.com/moqmesh/moqmesh/moq/client"
 	"github.com/moqmesh/moqmesh/moq/session"
 	"github.com/moqmesh/moqmesh/moq/transport"
@@ -247,6 +248,7 @@ func TestPublishersDoNotDisturbEachOther(t *testing.T) {
 // A burst of dials is longer than QUIC's queue of new connections. None of them is refused, however long the
 // machine takes for their handshakes: nobody gives up for that here.
 func TestBurstOfDials(t *testing.T) {
+	testtool.Slow(t)
 	const dials = 500
 	n := start(t, withTimeout(0))
 	patient := transport.DefaultQUIC()

@@ -13,6 +13,7 @@ import (
 	"time"
 
 	"github.com/moqmesh/moqmesh/internal/fleet"
+	"github.com/moqmesh/moqmesh/internal/test/testtool"
 )
 
 var noon = time.Date(2026, 11, 1, 12, 0, 0, 0, time.UTC)
@@ -136,6 +137,7 @@ func TestOvertaking(t *testing.T) {
 
 // TestOverflow: the least is dropped.
 func TestOverflow(t *testing.T) {
+	testtool.Slow(t)
 	c, err := New(Config{URL: "https://hooks.example/", Format: JSON})
 	if err != nil {
 		t.Fatal(err)

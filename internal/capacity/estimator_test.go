@@ -5,6 +5,8 @@ import (
 	"slices"
 	"testing"
 	"time"
+
+	"github.com/moqmesh/moqmesh/internal/test/testtool"
 )
 
 const (
@@ -58,6 +60,7 @@ func (l *link) run(d time.Duration) (moves int, worst float64) {
 }
 
 func TestShedsOnceAndComesBack(t *testing.T) {
+	testtool.Slow(t)
 	l := newLink()
 	l.run(time.Minute)
 	l.width = 60 * flowRate

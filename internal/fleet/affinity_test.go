@@ -10,6 +10,7 @@ import (
 
 	"github.com/moqmesh/moqmesh/control/heartbeat"
 	"github.com/moqmesh/moqmesh/control/selection"
+	"github.com/moqmesh/moqmesh/internal/test/testtool"
 )
 
 // crowd is a region with affinity, whose viewers take the first edge that they are offered.
@@ -96,6 +97,7 @@ func TestMemoryDoesNotRankEdges(t *testing.T) {
 
 // A rush on one stream fills a region to 70 % in as few as three heartbeats.
 func TestAffinitySpillsOver(t *testing.T) {
+	testtool.Slow(t)
 	for seed := range uint64(60) {
 		random := rand.New(rand.NewPCG(seed, 0))
 		edges, each := 2+random.IntN(6), []float64{0.0005, 0.002, 0.005}[seed%3]

@@ -4,11 +4,14 @@ import (
 	"maps"
 	"testing"
 	"time"
+
+	"github.com/moqmesh/moqmesh/internal/test/testtool"
 )
 
 // TestAlertID: two instances of the API give an event one id, wherever the full hour is and though one of them
 // was frozen and notices it later; events have ids of their own.
 func TestAlertID(t *testing.T) {
+	testtool.Slow(t)
 	hour := begin.Truncate(time.Hour).Add(time.Hour)
 	ids := func(at time.Time, frozen time.Duration) map[string]string {
 		got := make(map[string]string)

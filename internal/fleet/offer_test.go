@@ -11,10 +11,12 @@ import (
 
 	"github.com/moqmesh/moqmesh/control/heartbeat"
 	"github.com/moqmesh/moqmesh/control/selection"
+	"github.com/moqmesh/moqmesh/internal/test/testtool"
 )
 
 // Of a thousand viewers who come between two beats, no edge of ten gets twice its share.
 func TestNobodyHerds(t *testing.T) {
+	testtool.Slow(t)
 	for seed := range uint64(50) {
 		random := rand.New(rand.NewPCG(seed, 0))
 		f := &File{Home: "a", Heartbeat: DefaultHeartbeat, DownAfter: DefaultDownAfter, PerRegion: 1, Regions: []Region{{ID: "a", Origin: Node{ID: "o"}}}}

@@ -84,6 +84,7 @@ func (m *mesh) ends(t *testing.T, seed uint64, stop func()) (took time.Duration)
 
 // Relays that are short of CPU time read their messages late, so leftover routes outlast every hold-down.
 func TestLateEndIsCheap(t *testing.T) {
+	testtool.Slow(t)
 	relays := testtool.Rounds(10, 20, 50)
 	for seed := range uint64(8) {
 		rng := rand.New(rand.NewPCG(seed, 17))

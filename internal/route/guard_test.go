@@ -4,12 +4,15 @@ import (
 	"fmt"
 	"testing"
 	"time"
+
+	"github.com/moqmesh/moqmesh/internal/test/testtool"
 )
 
 // TestSiteKeepsOneDearLink: relays of one site that start to pull a name over expensive links at
 // the same moment learn that from each other a moment later. One continues, the others pull from
 // it, whatever the name, and whichever relays are between them and the publisher.
 func TestSiteKeepsOneDearLink(t *testing.T) {
+	testtool.Slow(t)
 	sites := map[string][]string{
 		"two edges, one hub":     {"0-1:10", "0-2:10", "1-2:1"},
 		"free link between them": {"0-1:10", "0-2:10", "1-2:0"},

@@ -7,6 +7,8 @@ import (
 	"slices"
 	"testing"
 	"time"
+
+	"github.com/moqmesh/moqmesh/internal/test/testtool"
 )
 
 // senders is a full mesh in which the sender sets the price: each relay's entry is what others pay to pull from it.
@@ -57,6 +59,7 @@ func (s senders) cheapestTree(viewers []int) uint64 {
 
 // Twelve regions send for 2 to 15, and the publisher is in the most expensive one.
 func TestCheapestSenderFetches(t *testing.T) {
+	testtool.Slow(t)
 	var sum, worst float64
 	meshes := max(meshCount()/4, 50)
 	for seed := range uint64(meshes) {

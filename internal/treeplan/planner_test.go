@@ -8,6 +8,8 @@ import (
 	"strings"
 	"testing"
 	"time"
+
+	"github.com/moqmesh/moqmesh/internal/test/testtool"
 )
 
 const ms = time.Millisecond
@@ -206,6 +208,7 @@ func TestALinkThatIsDownIsAvoidedButDialled(t *testing.T) {
 }
 
 func TestNothingOscillates(t *testing.T) {
+	testtool.Slow(t)
 	odd := func(elapsed, period time.Duration) bool { return elapsed/period%2 == 1 }
 	for name, tc := range map[string]struct {
 		change func(f *fleet, whole Network, elapsed time.Duration)

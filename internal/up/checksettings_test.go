@@ -8,10 +8,12 @@ import (
 
 	"github.com/moqmesh/moqmesh/internal/service"
 	"github.com/moqmesh/moqmesh/internal/test/testcert"
+	"github.com/moqmesh/moqmesh/internal/test/testtool"
 	"github.com/moqmesh/moqmesh/internal/up/state"
 )
 
 func TestCheckGoesByRememberedFlags(t *testing.T) {
+	testtool.Slow(t) // the check starts ffmpeg if there is one
 	ca, dir, folder := testcert.NewCA(t, "authority"), t.TempDir(), state.Folder(t.TempDir())
 	cert, key := ca.Server(t, "live.example").Write(t, dir, "server")
 	wantCheck := func(settings string, wantStatus int, want string) {

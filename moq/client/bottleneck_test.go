@@ -74,6 +74,7 @@ func follow(t *testing.T, g *moq.GroupReader, born time.Time) arrival {
 // are dropped and counted, and the viewer stays at the live edge: of each group it gets as much as
 // the link can carry while that is the newest.
 func TestNarrowLink(t *testing.T) {
+	testtool.Slow(t)
 	testtool.SlowWithRace(t)
 	for _, scheme := range []string{"moqt", "https"} {
 		for _, v := range []lite.Version{lite.V04, lite.V05, lite.V06} {

@@ -15,6 +15,7 @@ import (
 // TestBurstArrivesWhole: a file that is published at once, in far more groups than can be open at a
 // time, reaches a waiting viewer completely, however high its latency.
 func TestBurstArrivesWhole(t *testing.T) {
+	testtool.Slow(t)
 	testtool.SlowWithRace(t)
 	const groups, size = 3000, 1000
 	for name, c := range map[string]struct {

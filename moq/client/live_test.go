@@ -83,6 +83,7 @@ func TestLiveOnNarrowPaths(t *testing.T) {
 
 // TestSoundBehindAShortQueue: nor does it where the queue is so short that a large share of what is sent are retransmissions.
 func TestSoundBehindAShortQueue(t *testing.T) {
+	testtool.Slow(t)
 	testtool.SlowWithRace(t)
 	if !transport.DelayBased() {
 		testtool.NotApplicable(t, "built with plain quic-go; make builds with our copy")

@@ -95,7 +95,7 @@ func messageExpiresForAnother(t *testing.T, wanted time.Duration) {
 // fall silent or lose packets. test/e2e has the same test for JavaScript.
 func TestRandomMessages(t *testing.T) {
 	testtool.SlowWithRace(t)
-	for seed := range testtool.Rounds[uint64](4, 6, 500) {
+	for seed := range testtool.Rounds[uint64](1, 6, 500) {
 		t.Run(fmt.Sprint(seed), func(t *testing.T) {
 			versions := protocol.Finished
 			if seed%4 == 3 {

@@ -43,6 +43,7 @@ func (s *pausingSocket) ReadFrom(p []byte) (int, net.Addr, error) {
 // A receiver that has stood still for a moment reads its socket faster than it decrypts. It must not drop what the network has
 // delivered: the sender would slow down, and the link would be priced as lossy.
 func TestPausedReceiverLosesNoPackets(t *testing.T) {
+	testtool.Slow(t)
 	if !DelayBased() {
 		testtool.NotApplicable(t, "built with plain quic-go; make builds with our copy")
 	}

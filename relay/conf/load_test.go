@@ -17,6 +17,7 @@ import (
 
 	"github.com/moqmesh/moqmesh/internal/config"
 	"github.com/moqmesh/moqmesh/internal/quicbuild"
+	"github.com/moqmesh/moqmesh/internal/test/testtool"
 )
 
 // sources is a configuration in memory: one file, an environment, arguments.
@@ -108,6 +109,7 @@ func TestReadyConfigurations(t *testing.T) {
 // An explicit value, false too, must survive the weaker sources: a flag's
 // unset false once switched off what the file had switched on.
 func TestPrecedenceOfEveryBool(t *testing.T) {
+	testtool.Slow(t)
 	for _, k := range Keys() {
 		if k.Form != "true or false" {
 			continue

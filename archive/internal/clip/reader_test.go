@@ -68,6 +68,7 @@ func inBucket(t *testing.T, r archivetest.Recording) (*store.Run, *slowBucket) {
 func unlimited(int64) error { return nil }
 
 func TestRequestsToASlowBucket(t *testing.T) {
+	testtool.Slow(t)
 	testtool.SlowWithRace(t)
 	type figures struct {
 		seconds           int

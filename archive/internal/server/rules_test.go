@@ -12,6 +12,7 @@ import (
 
 	"github.com/moqmesh/moqmesh/archive/internal/conf"
 	"github.com/moqmesh/moqmesh/internal/controlapi/apitypes"
+	"github.com/moqmesh/moqmesh/internal/test/testtool"
 	"github.com/moqmesh/moqmesh/moq"
 )
 
@@ -162,6 +163,7 @@ func TestAccountsShareTheRecorder(t *testing.T) {
 }
 
 func TestAccountsShareTheTracks(t *testing.T) {
+	testtool.Slow(t)
 	t.Setenv("GOMEMLIMIT", "256MiB") // room for 1,024 tracks
 	defer debug.SetMemoryLimit(debug.SetMemoryLimit(256 << 20))
 	synctest.Test(t, func(t *testing.T) {

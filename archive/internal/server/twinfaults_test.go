@@ -100,7 +100,7 @@ func (s *troubledShow) suffer() {
 // Whatever happens to one machine at a time, both archives end up with one timeline that lacks only the documented seconds.
 func TestTwinsUnderRandomFaults(t *testing.T) {
 	seeds := []uint64{77, 178} // in these both twins wait for a new publisher at once
-	for seed := range uint64(testtool.Rounds(3, 5, 200)) {
+	for seed := range uint64(testtool.Rounds(0, 5, 200)) {
 		if !slices.Contains(seeds, seed) {
 			seeds = append(seeds, seed)
 		}

@@ -309,6 +309,7 @@ func TestTwinsShareALimitOfSize(t *testing.T) {
 
 // However many runs a twin has, they are read only once.
 func TestTwinIsReadInSteps(t *testing.T) {
+	testtool.Slow(t)
 	twinTest(t, func(w *twins) {
 		w.two.stop()
 		const runs = 40

@@ -98,7 +98,7 @@ func mustPassAll(t *testing.T, folder string) {
 }
 
 func TestRandomFaults(t *testing.T) {
-	judgeSeeds(t, simscript.Random, seeds(t, "0-1", "0-15", "0-1999"))
+	judgeSeeds(t, simscript.Random, seeds(t, "0", "0-15", "0-1999"))
 }
 
 func TestRandomTrees(t *testing.T) {
@@ -172,6 +172,7 @@ func seeds(t *testing.T, short, full, long string) (seeds []uint64) {
 // When the publisher's first relay is lost and two spare ones have the same price, latency does not decide which of
 // them takes over.
 func TestRoutesIgnoreLatency(t *testing.T) {
+	testtool.Slow(t)
 	testtool.SlowWithRace(t)
 	const script = "link x-h ms=%d; link y-h ms=%d; link x-y cost=5 ms=5; 0 pub h,x,y; 1 view x; 1 view y; 8 kill h"
 	xFirst := mustPass(t, fmt.Sprintf(script, 5, 80)).Routes

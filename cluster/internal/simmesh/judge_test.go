@@ -25,6 +25,7 @@ func judgeTriangle(t *testing.T, more string, opts Options) Verdict {
 }
 
 func TestHealthyMeshPasses(t *testing.T) {
+	testtool.Slow(t)
 	for _, more := range []string{"", "set api=1 gossip=1 proto=moq-transport-22", "3 isolate e for=5; set rest=90"} {
 		if v := judgeTriangle(t, more, Options{}); len(v.Failures) > 0 || v.Frames < 50 {
 			t.Errorf("with %q: %d frames, and\n%v", more, v.Frames, v.Failures)

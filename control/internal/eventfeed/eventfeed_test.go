@@ -18,6 +18,7 @@ import (
 	"github.com/moqmesh/moqmesh/internal/media/events"
 	"github.com/moqmesh/moqmesh/internal/sidepath"
 	"github.com/moqmesh/moqmesh/internal/test/testproc"
+	"github.com/moqmesh/moqmesh/internal/test/testtool"
 	"github.com/moqmesh/moqmesh/internal/timing"
 	"github.com/moqmesh/moqmesh/moq"
 	"github.com/moqmesh/moqmesh/moq/client"
@@ -235,6 +236,7 @@ func TestEventsOutlastARestartAndATakeover(t *testing.T) {
 }
 
 func TestRefusals(t *testing.T) {
+	testtool.Slow(t)
 	s := newSite(t)
 	p, _ := s.instance()
 	refused := func(what string, e events.Event, at *time.Duration, want error) {

@@ -62,6 +62,7 @@ func (r *rig) storeBytes() int64 {
 // TestAWeekOfSessions has 100,000 sessions a day on one stream in its long form, each with a player's reports. A tenth have a bad
 // connection, and the encoder stalls once a day.
 func TestAWeekOfSessions(t *testing.T) {
+	testtool.Slow(t)
 	testtool.SlowWithRace(t)
 	perHour := 10
 	if testtool.Long {

@@ -114,6 +114,7 @@ func counted(t *testing.T, s *Store) {
 
 // TestReleasedSchemas opens the stores and restores the backups that each release wrote.
 func TestReleasedSchemas(t *testing.T) {
+	testtool.Slow(t)
 	testtool.SlowWithRace(t)
 	for _, schema := range []string{"schema-1", "schema-9", "schema-17", "schema-23", "schema-35"} {
 		dir := "testdata/" + schema + "/"

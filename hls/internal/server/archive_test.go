@@ -26,6 +26,7 @@ func (w *world) archiveSince(dir string, since time.Time) (stop func()) {
 // An archive writes the index of somebody else's broadcast, so two servers have the same bytes. It continues the index after a
 // restart, and viewers miss nothing. The recording has it all.
 func TestArchiveAsAuthor(t *testing.T) {
+	testtool.Slow(t)
 	simulate(t, func(w *world) {
 		dir := t.TempDir()
 		stop := w.archive(dir)

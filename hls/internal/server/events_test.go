@@ -18,6 +18,7 @@ import (
 	"github.com/moqmesh/moqmesh/internal/sidepath"
 	"github.com/moqmesh/moqmesh/internal/test/hlscheck"
 	"github.com/moqmesh/moqmesh/internal/test/testpack"
+	"github.com/moqmesh/moqmesh/internal/test/testtool"
 	"github.com/moqmesh/moqmesh/internal/timing"
 	"github.com/moqmesh/moqmesh/moq"
 )
@@ -123,6 +124,7 @@ func (w *world) tags(s *Service, url string) (tags []string) {
 // Events of the publisher and of the API are in live and recorded playlists at the dates of their frames, whoever
 // writes the index.
 func TestEvents(t *testing.T) {
+	testtool.Slow(t)
 	paths := map[string]path{"the publisher's index": withEvents(), "the archive's index": withEvents(foreign)}
 	for name, p := range paths {
 		t.Run(name, func(t *testing.T) {
@@ -242,6 +244,7 @@ func TestEventsOfAnEndedEdition(t *testing.T) {
 
 // Transcoded renditions have the events too, any text comes back as it was, and a flood is cut and counted.
 func TestEventsWhenTranscoded(t *testing.T) {
+	testtool.Slow(t)
 	simulate(t, func(w *world) {
 		const length, text = 14 * time.Second, "\"a\",b=c\r\n#EXT-X-ENDLIST {$x} 100% + é😀\u2028"
 		e, s := w.marked('a'), w.server()

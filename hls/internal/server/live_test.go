@@ -43,6 +43,7 @@ func complete(w *world, e *encoder, all []*hlscheck.Rendition) {
 // Whatever the frame rate and the key frames do, and whether the index or the media comes first, the playlists keep all rules and
 // have every sample.
 func TestVariedSources(t *testing.T) {
+	testtool.Slow(t)
 	testtool.SlowWithRace(t)
 	seeds := 18
 	if testing.Short() {
@@ -190,6 +191,7 @@ func agree(w *world, all []*hlscheck.Rendition, want int) {
 // A change of resolution and a reconnection are discontinuities of all renditions. A lost group is a gap in one, and missing
 // audio is silence.
 func TestInterruptions(t *testing.T) {
+	testtool.Slow(t)
 	for name, p := range map[string]path{"the publisher's index": {}, "our own index": {catalog: foreign}} {
 		t.Run(name, func(t *testing.T) {
 			if p.catalog == nil { // the other case runs the server's indexer as well
@@ -261,6 +263,7 @@ func TestFormerSegmentsOutlastTheBroadcast(t *testing.T) {
 // A server that joins a minute later lists six real segments at once. From then on each request goes to both, and the viewer gets
 // the answers in turn.
 func TestTwoServers(t *testing.T) {
+	testtool.Slow(t)
 	testtool.SlowWithRace(t)
 	simulate(t, func(w *world) {
 		e, a, b := w.publish("cam"), w.server(), w.server()
@@ -462,6 +465,7 @@ func TestOwnIndex(t *testing.T) {
 }
 
 func TestDatesFollowArrival(t *testing.T) {
+	testtool.Slow(t)
 	for _, fast := range []time.Duration{-300, 300} { // ppm
 		simulate(t, func(w *world) {
 			e, s := w.encoder().slow(), w.server()

@@ -113,6 +113,7 @@ func numbers(from, to int) (all []int) {
 
 // No segment before a pause has a frame that is shown after it, since hls.js would count the pause twice and stall.
 func TestPauseWithBFrames(t *testing.T) {
+	testtool.Slow(t)
 	for before, deferred := range map[int][]int{99: {96, 97, 98}, 100: nil, 101: nil, 102: {101}, 104: {101, 102, 103}, 111: {109, 110}} {
 		for _, length := range []time.Duration{ms(1200), 2 * time.Second, 7 * time.Second} {
 			t.Run(fmt.Sprint(length, " before ", before), func(t *testing.T) {

@@ -19,7 +19,7 @@ import (
 // A server has each part for three target durations after it has listed it, whatever has happened since.
 // While the archive stays, each server also has the segments of the publishers that any other lists.
 func TestRandomEvents(t *testing.T) {
-	for seed := range testtool.Rounds(2, 6, 300) {
+	for seed := range testtool.Rounds(1, 6, 300) {
 		t.Run(fmt.Sprint(seed), func(t *testing.T) {
 			simulate(t, func(w *world) {
 				x := newShow(w, rand.New(rand.NewPCG(uint64(seed), 7)), seed%2 == 0)

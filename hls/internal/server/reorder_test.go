@@ -8,11 +8,13 @@ import (
 	"time"
 
 	"github.com/moqmesh/moqmesh/internal/test/hlscheck"
+	"github.com/moqmesh/moqmesh/internal/test/testtool"
 )
 
 // With B-frames, video is decoded before it is shown. The first frame after a change of size and after a takeover is not, because
 // hls.js would leave a hole of that length before it, and can stall there for good.
 func TestNoHoleAtADiscontinuity(t *testing.T) {
+	testtool.Slow(t)
 	simulate(t, func(w *world) {
 		defer w.archive(t.TempDir())()
 		reordered := func(e *encoder) { e.reorder = ms(200) }
@@ -44,6 +46,7 @@ func TestNoHoleAtADiscontinuity(t *testing.T) {
 
 // A server that starts at any time after a discontinuity gives its segment the same name as one that has seen it.
 func TestLateServerNamesSegmentsAlike(t *testing.T) {
+	testtool.Slow(t)
 	simulate(t, func(w *world) {
 		defer w.archive(t.TempDir())()
 		reordered := func(e *encoder) { e.reorder = ms(200) }

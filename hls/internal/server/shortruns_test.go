@@ -9,6 +9,7 @@ import (
 
 	"github.com/moqmesh/moqmesh/internal/media/hlsindex"
 	"github.com/moqmesh/moqmesh/internal/test/testlog"
+	"github.com/moqmesh/moqmesh/internal/test/testtool"
 	"github.com/moqmesh/moqmesh/media"
 )
 
@@ -24,6 +25,7 @@ func (e *encoder) run(p path, length time.Duration) {
 
 // An index is named once the key frame interval is known, here after 2 s, or else as the run ends.
 func TestShortRunsAreInTheirTimeline(t *testing.T) {
+	testtool.Slow(t)
 	for _, c := range []struct {
 		name     string
 		path     path

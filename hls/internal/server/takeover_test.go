@@ -133,6 +133,7 @@ func TestTakeoverWithoutAnArchive(t *testing.T) {
 // Publishers take turns at random. A server that starts at any time has the same playlists and media as one that has seen it all,
 // and the recording has the frames that were live.
 func TestTakeoversWithAnArchive(t *testing.T) {
+	testtool.Slow(t)
 	for seed := range testtool.Rounds(1, 2, 60) {
 		t.Run(fmt.Sprint(seed), func(t *testing.T) {
 			simulate(t, func(w *world) { takeTurns(w, rand.New(rand.NewPCG(uint64(seed), 1))) })
@@ -416,6 +417,7 @@ func TestEarlierRunIsDeleted(t *testing.T) {
 
 // A standby is on the air too briefly to bring media, again and again.
 func TestStandbyWithoutASpan(t *testing.T) {
+	testtool.Slow(t)
 	simulate(t, func(w *world) {
 		defer w.archive(t.TempDir())()
 		primary, standby, s := w.marked('a'), w.marked('b'), w.server()

@@ -82,6 +82,7 @@ func (p *importer) close() {
 
 // With an archive as the author, two servers have the same bytes and every sample, live and in the recording.
 func TestOddTimestamps(t *testing.T) {
+	testtool.Slow(t)
 	testtool.SlowWithRace(t)
 	for name, c := range map[string]struct {
 		odd             func(p *importer, restartArchive func())

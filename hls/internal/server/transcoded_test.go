@@ -275,6 +275,7 @@ func TestUselessTranscoder(t *testing.T) {
 // TestTranscodedAcrossWorkers: at two servers, of which one starts late, all playlists keep the rules of HLS while a worker dies,
 // a URL has the same bytes, and transcoded segments match the source's.
 func TestTranscodedAcrossWorkers(t *testing.T) {
+	testtool.Slow(t)
 	for name, tc := range map[string]struct{ keyInterval, reorder, death, outage time.Duration }{
 		"within a segment": {2 * time.Second, 0, ms(900), ms(300)},
 		"before a part":    {2 * time.Second, ms(100), ms(200), ms(300)},

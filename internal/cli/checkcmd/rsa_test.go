@@ -7,10 +7,12 @@ import (
 
 	"github.com/moqmesh/moqmesh/internal/cli"
 	"github.com/moqmesh/moqmesh/internal/test/testcert"
+	"github.com/moqmesh/moqmesh/internal/test/testtool"
 )
 
 // TestCheckWarnsOfRSA: the file of every server is valid with an RSA certificate, and gets one warning for it.
 func TestCheckWarnsOfRSA(t *testing.T) {
+	testtool.Slow(t)
 	t.Chdir(t.TempDir())
 	const (
 		lists   = "tls.cert = ['a.crt']\ntls.key = ['a.key']\n"

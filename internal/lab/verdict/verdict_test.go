@@ -4,6 +4,8 @@ import (
 	"math"
 	"math/rand/v2"
 	"testing"
+
+	"github.com/moqmesh/moqmesh/internal/test/testtool"
 )
 
 func TestJudge(t *testing.T) {
@@ -39,6 +41,7 @@ func TestMedians(t *testing.T) {
 // TestErrorRates simulates a machine whose speed varies by a third between rounds. Each measurement scatters, and a
 // share of them is disturbed, which doubles the cost.
 func TestErrorRates(t *testing.T) {
+	testtool.Slow(t)
 	const runs = 20_000
 	for _, c := range []struct {
 		rounds                     int

@@ -13,6 +13,7 @@ import (
 
 	"github.com/moqmesh/moqmesh/internal/controlapi/apitypes"
 	"github.com/moqmesh/moqmesh/internal/evidence"
+	"github.com/moqmesh/moqmesh/internal/test/testtool"
 )
 
 // counter is an observer whose streams get one frame in each sample.
@@ -83,6 +84,7 @@ func (r *evidenceRig) RoundTrip(req *http.Request) (*http.Response, error) {
 
 // TestEvidenceOutlastsAnOutage: what the API does not take waits for it, up to a limit, and holds up neither polls nor usage.
 func TestEvidenceOutlastsAnOutage(t *testing.T) {
+	testtool.Slow(t)
 	for _, c := range []struct{ streams, refusal int }{{3, -1}, {3, http.StatusNotFound}, {maxWaitingSeries + 1, http.StatusServiceUnavailable}} {
 		synctest.Test(t, func(t *testing.T) {
 			r := newEvidenceRig(t, c.streams)

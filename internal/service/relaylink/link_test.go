@@ -28,6 +28,7 @@ func must[T any](v T, err error) T {
 
 // A relay asks an archive for the tracks of all its viewers, which are more than one client may have.
 func TestRelayAsksForManyTracks(t *testing.T) {
+	testtool.Slow(t)
 	testtool.SlowWithRace(t)
 	var work sync.WaitGroup
 	defer work.Wait()

@@ -5,6 +5,7 @@ import (
 	"testing/synctest"
 	"time"
 
+	"github.com/moqmesh/moqmesh/internal/test/testtool"
 	"github.com/moqmesh/moqmesh/moq/wire/moqt"
 )
 
@@ -85,6 +86,7 @@ func (r *receiver) expectMalformed(want bool) {
 }
 
 func TestMustEndTracksWithConflictingCopies(t *testing.T) {
+	testtool.Slow(t)
 	for name, tt := range copyCases() {
 		t.Run(name, func(t *testing.T) {
 			throughRelays(t, func(_ *testing.T, c *chain) {

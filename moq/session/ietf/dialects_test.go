@@ -7,6 +7,7 @@ import (
 	"testing/synctest"
 	"time"
 
+	"github.com/moqmesh/moqmesh/internal/test/testtool"
 	"github.com/moqmesh/moqmesh/moq"
 	"github.com/moqmesh/moqmesh/moq/wire/lite"
 	"github.com/moqmesh/moqmesh/moq/wire/moqt"
@@ -34,6 +35,7 @@ func dialects() (list []dialect) {
 // One publisher, and a viewer of each dialect at the same relay: each viewer gets exactly what was
 // published, as far as both dialects can carry it.
 func TestEveryDialectToEvery(t *testing.T) {
+	testtool.Slow(t)
 	for _, up := range dialects() {
 		t.Run(up.name, func(t *testing.T) {
 			synctest.Test(t, func(t *testing.T) { publishToAll(t, up) })

@@ -6,11 +6,13 @@ import (
 	"testing/synctest"
 	"time"
 
+	"github.com/moqmesh/moqmesh/internal/test/testtool"
 	"github.com/moqmesh/moqmesh/moq/wire/moqt"
 )
 
 // Relays that each have a publisher of a name do not pass a fetch on to each other without end.
 func TestFetchOfAMissingTrackDoesNotCircle(t *testing.T) {
+	testtool.Slow(t)
 	for _, link := range []string{defaultLink, moqt.Draft18.ALPN()} {
 		for _, shared := range []bool{true, false} {
 			t.Run(fmt.Sprintf("%s, shared %t", link, shared), func(t *testing.T) {

@@ -170,7 +170,7 @@ func TestRandomLayouts(t *testing.T) {
 	seeds := uint64(50)
 	switch {
 	case testtool.Race, testing.Short():
-		seeds = 20
+		seeds = 6
 	case testtool.Long:
 		seeds = 2000
 	}

@@ -190,6 +190,7 @@ func TestRangeOfObjects(t *testing.T) {
 }
 
 func TestObjectLimits(t *testing.T) {
+	testtool.Slow(t)
 	many := slices.Repeat([]moqt.Property{{ID: 0x3800}}, 257)
 	for name, exceed := range map[string]func(p *sender){
 		"objects": func(p *sender) {

@@ -245,6 +245,7 @@ func (s stored) Fetch(_ moq.TrackKey, g *moq.GroupWriter, _ uint64, _ uint8) fun
 }
 
 func TestRangeOfAPublisherOnMoqLite(t *testing.T) {
+	testtool.Slow(t)
 	for _, tt := range []struct {
 		name     string
 		objects  []item
@@ -317,6 +318,7 @@ func (c *chain) stallFetch(f moqt.Filter, order moqt.GroupOrder) (read func() *h
 // Viewers who read nothing hold the publisher back, but neither its live objects nor each other. They get everything
 // later.
 func TestSlowViewersHoldARangeBack(t *testing.T) {
+	testtool.Slow(t)
 	throughRelays(t, func(t *testing.T, c *chain) {
 		const size = 50_000
 		var objects []item
@@ -379,7 +381,7 @@ func TestRandomRanges(t *testing.T) {
 	seeds := uint64(60)
 	switch {
 	case testtool.Race, testing.Short():
-		seeds = 15
+		seeds = 8
 	case testtool.Long:
 		seeds = 2000
 	}

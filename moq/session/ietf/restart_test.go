@@ -8,6 +8,7 @@ import (
 	"testing/synctest"
 	"time"
 
+	"github.com/moqmesh/moqmesh/internal/test/testtool"
 	"github.com/moqmesh/moqmesh/moq/wire/moqt"
 )
 
@@ -109,6 +110,7 @@ func TestRestartWithViewersAtEveryRelay(t *testing.T) {
 
 // Two publishers agree, and a third restarts the track at the relay of either or at another one.
 func TestRestartReplacesAllFormerPublishers(t *testing.T) {
+	testtool.Slow(t)
 	for at := range 3 {
 		for _, ring := range []bool{false, true} {
 			t.Run(fmt.Sprintf("relay %d, ring %t", at, ring), func(t *testing.T) {
@@ -136,6 +138,7 @@ func TestRestartReplacesAllFormerPublishers(t *testing.T) {
 
 // The rest of the range would be another publisher's. Of several stalled fetches, all but one are suspended.
 func TestRestartResetsRunningFetches(t *testing.T) {
+	testtool.Slow(t)
 	var objects []item
 	for n := range uint64(120) {
 		objects = append(objects, item{group: n / 2, id: n % 2, payload: strings.Repeat("o", 100_000)})

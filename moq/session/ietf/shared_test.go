@@ -27,6 +27,7 @@ type row struct {
 func eachPlacing(t *testing.T, f func(r row, first, second *side)) {
 	for _, at := range [][2]int{{0, 0}, {1, 1}, {0, 1}, {1, 0}, {0, 2}} {
 		t.Run(fmt.Sprintf("relays %d and %d", at[0], at[1]), func(t *testing.T) {
+			testtool.SlowUnless(t, at == [2]int{0, 0} || at == [2]int{0, 2})
 			eachRow(t, func(_ *testing.T, r row) { f(r, r.relays[at[0]], r.relays[at[1]]) })
 		})
 	}
@@ -376,17 +377,14 @@ func TestSharedTrackSurvivesALostLink(t *testing.T) {
 
 // In a mesh with cycles, publishers of three tracks come, move to other relays and go, while links are cut.
 func TestSharedNamespaceInRandomMeshes(t *testing.T) {
-	seeds := uint64(4)
-	if testtool.Long {
-		seeds = 200
-	}
-	for seed := range seeds {
+	for seed := range testtool.Rounds[uint64](1, 4, 200) {
 		tryMeshes(t, seed)
 	}
 }
 
 // In these meshes relays follow each other's outdated routes to a publisher that has left.
 func TestLoopOfRelaysEnds(t *testing.T) {
+	testtool.Slow(t)
 	for _, seed := range []uint64{71, 96, 168} {
 		tryMeshes(t, seed)
 	}
@@ -657,6 +655,7 @@ func TestRefusalsArriveAsSent(t *testing.T) {
 }
 
 func TestEndsArriveAsSent(t *testing.T) {
+	testtool.Slow(t)
 	for _, want := range []moqt.DoneStatus{
 		moqt.DoneTrackEnded, moqt.DoneGoingAway, moqt.DoneUnauthorized, moqt.DoneExpired, moqt.DoneExcessiveLoad,
 	} {

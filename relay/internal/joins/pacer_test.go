@@ -9,6 +9,7 @@ import (
 	"time"
 
 	"github.com/moqmesh/moqmesh/admission"
+	"github.com/moqmesh/moqmesh/internal/test/testtool"
 )
 
 var rule = admission.Rule{Busy: 0.85, BusyFor: 2 * time.Second, Clear: 0.70, ClearFor: 10 * time.Second}
@@ -177,6 +178,7 @@ func (m *model) storm(seed uint64) (took time.Duration, crowd int) {
 }
 
 func TestStormGetsInWithoutSaturating(t *testing.T) {
+	testtool.Slow(t)
 	each(t, func(t *testing.T, fresh *model, seed uint64) {
 		open := *fresh
 		open.open = true
@@ -216,6 +218,7 @@ func TestCostsAreLearnt(t *testing.T) {
 }
 
 func TestTwiceItsCapacityFillsTheRelay(t *testing.T) {
+	testtool.Slow(t)
 	for _, perCPU := range []float64{60, 150, 1000} {
 		t.Run(fmt.Sprint(perCPU), func(t *testing.T) {
 			each(t, func(t *testing.T, m *model, seed uint64) {

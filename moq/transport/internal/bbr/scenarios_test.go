@@ -46,6 +46,7 @@ func expect(t *testing.T, name string, c scenario, want ...bound) {
 
 // TestScenariosLossy has the rows of "Lossy networks" in bench/README.md, then links that are also narrow or have jitter.
 func TestScenariosLossy(t *testing.T) {
+	testtool.Slow(t)
 	for _, row := range [][2]float64{{1.4, 0.5}, {1.4, 2}, {3, 0.5}, {3, 2}, {6, 0.1}, {6, 1}, {6, 5}} {
 		for _, rtt := range []time.Duration{20 * ms, 80 * ms, 150 * ms} {
 			expect(t, fmt.Sprintf("%vM,%v%%,%v", row[0], row[1], rtt),
