@@ -5,13 +5,17 @@ import (
 	"crypto/tls"
 	"encoding/json"
 	"errors"
-	"strings"
+	"io/fs"
+	"runtime"
+	"strconv"
 	"sync"
 	"sync/atomic"
 	"testing"
 	"time"
 
 	"github.com/moqmesh/moqmesh/admission"
+	"github.com/moqmesh/moqmesh/internal/proc"
+	"github.com/moqmesh/moqmesh/internal/test/testtool"
 	"github.com/moqmesh/moqmesh/moq/client"
 	"github.com/moqmesh/moqmesh/moq/session"
 	"github.com/moqmesh/moqmesh/moq/transport"
@@ -197,23 +201,44 @@ func TestCordon(t *testing.T) {
 	n.settled(t, 2)
 }
 
-// The relay sees its own work: busy rises with it, and the figure is in the metrics.
+// The relay sees its own work: busy rises with it, and the figure is in the metrics. How much CPU time the work gets is up to the
+// machine, so the test compares busy with the share that this process has really had.
 func TestBusyIsMeasured(t *testing.T) {
+	cpus := proc.FindCPUs()
+	if _, err := cpus.Read(); errors.Is(err, fs.ErrNotExist) {
+		testtool.Missing(t, "/proc", "run this test on Linux")
+	}
+	used := func() time.Duration {
+		reading, err := cpus.Read()
+		if err != nil {
+			t.Fatal(err)
+		}
+		return reading.Used
+	}
 	n := start(t, judging)
 	var (
 		stop atomic.Bool
 		wg   sync.WaitGroup
 	)
+	began, before := time.Now(), used()
 	wg.Go(func() {
 		for !stop.Load() {
 		}
 	})
 	defer wg.Wait()
 	defer stop.Store(true)
-	eventually(t, "busy with one goroutine at work", func() bool { return n.sessions.State().Busy > 0.1 })
-	if got := n.metric(t, prefix+"busy"); strings.HasPrefix(got, "-") || got == "0" {
-		t.Errorf("busy is %s in the metrics", got)
-	}
+	eventually(t, "busy in the state and in the metrics is at least half the share of the CPUs that the work has had", func() bool {
+		worked := used() - before
+		least := worked.Seconds() / time.Since(began).Seconds() / float64(runtime.GOMAXPROCS(0)) / 2
+		if worked < 100*time.Millisecond || n.sessions.State().Busy < least { // CPU time comes in steps of 10 ms
+			return false
+		}
+		shown, err := strconv.ParseFloat(n.metric(t, prefix+"busy"), 64)
+		if err != nil {
+			t.Fatal(err)
+		}
+		return shown >= least
+	})
 }
 
 // oneHandshake is what a full relay has time for in a second.
