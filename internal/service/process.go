@@ -40,7 +40,7 @@ func (p *Process) LookupEnv(name string) (string, bool) {
 
 // Supervised is set in the environment of a program that has to stop gracefully when its parent is killed. It then
 // survives the loss of its log's pipe, and repeated stop signals: Linux can send one for each thread of the parent that
-// exits (PR_SET_PDEATHSIG(2const)).
+// exits (PR_SET_PDEATHSIG(2const)). It also waits for its turn to stop; see [StageVariable].
 const Supervised = "MOQMESH_SUPERVISED"
 
 // Main calls run, and exits with the status that it returns. SIGINT or SIGTERM ends its context, and a second one
@@ -53,8 +53,10 @@ func Main(run func(context.Context, *Process) int) {
 	signal.Notify(stops, os.Interrupt, syscall.SIGTERM)
 	p := &Process{Args: os.Args[1:], Environ: os.Environ(), Stdin: os.Stdin, Stdout: os.Stdout, Stderr: os.Stderr, Hangups: hangups}
 	ctx, stop := context.WithCancelCause(context.Background())
-	supervised := os.Getenv(Supervised) != ""
+	supervised, parent, stageFile := os.Getenv(Supervised) != "", os.Getppid(), os.Getenv(StageVariable)
+	leaveStage := func() {}
 	if supervised {
+		leaveStage = joinStage(stageFile)
 		signal.Ignore(syscall.SIGPIPE)
 		if RestartSignal != nil {
 			signal.Notify(stops, RestartSignal)
@@ -63,6 +65,8 @@ func Main(run func(context.Context, *Process) int) {
 	go func() {
 		if <-stops == RestartSignal {
 			stop(errRestart)
+		} else if supervised && proc.Orphaned(parent) {
+			awaitLaterStages(stageFile)
 		}
 		if stop(nil); supervised {
 			return
@@ -78,5 +82,7 @@ func Main(run func(context.Context, *Process) int) {
 			os.Exit(1)
 		}
 	}()
-	os.Exit(run(ctx, p))
+	status := run(ctx, p)
+	leaveStage()
+	os.Exit(status)
 }

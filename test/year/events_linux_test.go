@@ -111,13 +111,10 @@ func hangFront(y *year) {
 	cutPower(y)
 }
 
-// killFront kills "moqmesh up" outside systemd. Its parts then shut down all at once: they save their usage, but the ingest can
-// pass on a frame after the archive has stopped.
+// killFront kills "moqmesh up" outside systemd. Its parts then shut down by themselves, which may cost neither usage nor a frame.
 func killFront(y *year) {
-	began := time.Now()
 	y.process.Kill()
 	y.start()
-	y.ledger.mayLoseRecording(began.Add(-framePeriod))
 }
 
 // breakProgram makes an outage that the server cannot heal.

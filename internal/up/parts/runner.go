@@ -88,7 +88,7 @@ func (r *Runner) Start(all ...Part) (Stage, error) {
 }
 
 func (r *Runner) start(p Part, stage int) (*unit, error) {
-	s, err := r.service(p)
+	s, err := r.service(p, stage)
 	if err != nil {
 		return nil, err
 	}
@@ -125,13 +125,14 @@ func (r *Runner) start(p Part, stage int) (*unit, error) {
 	return u, nil
 }
 
-func (r *Runner) service(p Part) (s launch.Service, err error) {
+func (r *Runner) service(p Part, stage int) (s launch.Service, err error) {
 	s = r.Policy
 	s.Name, s.Program, s.Kill, s.Drain = p.Name, p.Program, p.Kill, p.Drain
 	s.Restart = service.RestartSignal
 	note := service.NoteVariable + "=" + filepath.Join(r.Dir, p.File+".note")
 	warning := service.WarningVariable + "=" + r.warningFile(p.File)
-	s.Env = append([]string{service.Supervised + "=1", note, warning, "NOTIFY_SOCKET="}, p.Env...) // only this process reports to systemd
+	stageFile := service.StageVariable + "=" + service.StageFile(r.Dir, stage)
+	s.Env = append([]string{service.Supervised + "=1", note, warning, stageFile, "NOTIFY_SOCKET="}, p.Env...) // only this process reports to systemd
 	if !filepath.IsAbs(p.Program) {
 		s.Program = filepath.Join(r.Bin, p.Program)
 	}
@@ -156,7 +157,8 @@ func (s Stage) Await(ctx context.Context) error {
 	return nil
 }
 
-// Stop stops the stages in reverse order, so that each can finish its work with those that it depends on.
+// Stop stops the stages in reverse order, so that each can finish its work with those that it depends on. The parts keep
+// that order also when this process is killed; see [service.StageVariable].
 func (r *Runner) Stop() {
 	for ; r.stages > 0; r.stages-- {
 		var files []string
