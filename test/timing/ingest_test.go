@@ -3,6 +3,10 @@
 package timing
 
 import (
+	"io"
+	"os"
+	"os/exec"
+	"path/filepath"
 	"slices"
 	"syscall"
 	"testing"
@@ -41,14 +45,18 @@ func TestEncodersReturn(t *testing.T) {
 	for _, e := range encoders {
 		e.Signal(syscall.SIGKILL)
 	}
+	release := make(map[string]func())
+	for name, output := range outputs {
+		encoders[name], release[name] = holdEncoder(t, source(output...))
+	}
 	time.Sleep(5 * time.Second) // the outage
 	for name, p := range pages {
 		p.Evaluate(t, "window.before = window.film()", nil)
-		encoders[name] = testproc.Start(t, "encoder, again", source(outputs[name]...))
+		release[name]()
 		began := time.Now()
 		p.Wait(t, "window.film().frames > window.before.frames", nil)
 		took := float64(time.Since(began).Milliseconds())
-		if t.Logf("%s continues %.0f ms after the start of ffmpeg", name, took); took > 1500 { // half a second is ffmpeg's
+		if t.Logf("%s continues %.0f ms after ffmpeg has begun its work", name, took); took > 1000 {
 			t.Errorf("%s continues too late", name)
 		}
 	}
@@ -67,6 +75,35 @@ func TestEncodersReturn(t *testing.T) {
 		}
 		if gap < 4 {
 			t.Errorf("%s: groups are %.3f s apart at most, want the outage within one subscription", track, gap)
+		}
+	}
+}
+
+// holdEncoder starts ffmpeg, and keeps it from opening its input and output until release. Loading its libraries takes half a second,
+// and several on a busy machine. That time is over when release returns.
+func holdEncoder(t *testing.T, ffmpeg *exec.Cmd) (encoder *testproc.Process, release func()) {
+	t.Helper()
+	fifo := filepath.Join(t.TempDir(), "progress")
+	testproc.Run(t, "mkfifo", exec.Command(testproc.Tool(t, "mkfifo"), fifo))
+	ffmpeg.Args = slices.Insert(ffmpeg.Args, 1, "-progress", fifo) // ffmpeg opens this first, which blocks until there is a reader
+	encoder = testproc.Start(t, "encoder, again", ffmpeg)
+	return encoder, func() {
+		t.Helper()
+		openedc := make(chan error, 1)
+		go func() {
+			progress, err := os.Open(fifo)
+			if openedc <- err; err == nil {
+				_, _ = io.Copy(io.Discard, progress) // it ends with ffmpeg
+				_ = progress.Close()
+			}
+		}()
+		select {
+		case err := <-openedc:
+			if err != nil {
+				t.Fatal(err)
+			}
+		case <-encoder.Exited:
+			t.Fatalf("ffmpeg has exited before its work: %v", encoder.Err)
 		}
 	}
 }
