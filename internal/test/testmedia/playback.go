@@ -62,6 +62,18 @@ const tapDecoders = `{
 }
 true`
 
+var (
+	consoleError = regexp.MustCompile("(?m)^(error|uncaught): .*")
+	// A player whose WebTransport handshake takes half a second also tries wss, and then ws. A test's relay serves no wss, and Chromium
+	// logs that attempt as an error, which no script can prevent.
+	refusedWSS = regexp.MustCompile(`(?m)^error: WebSocket connection to 'wss://127\.0\.0\.1:.*net::ERR_SSL_PROTOCOL_ERROR$`)
+)
+
+// firstError returns the first line of a page's console that shows a fault; "" = none.
+func firstError(console string) string {
+	return consoleError.FindString(refusedWSS.ReplaceAllString(console, ""))
+}
+
 // ExpectComplete demands that each page decodes 95 % of the video and the audio of 10 s of encodedFilm, without an error in its
 // console. The first second, in which players catch up, does not count.
 func ExpectComplete(t *testing.T, pages map[string]testbrowser.Page) {
@@ -81,7 +93,7 @@ func ExpectComplete(t *testing.T, pages map[string]testbrowser.Page) {
 				t.Errorf("%s: too little %s", name, kind)
 			}
 		}
-		if found := regexp.MustCompile("(?m)^(error|uncaught): .*").FindString(p.Console(t)); found != "" {
+		if found := firstError(p.Console(t)); found != "" {
 			t.Errorf("%s: %s", name, found)
 		}
 	}
