@@ -3,6 +3,7 @@ package moq
 import (
 	"time"
 
+	"github.com/moqmesh/moqmesh/internal/capacity"
 	"github.com/moqmesh/moqmesh/internal/route"
 )
 
@@ -13,11 +14,9 @@ const (
 	firstRateAfter = 400 * time.Millisecond
 	// maxSlowdown is how many times more than it gets a broadcast can need. More means that its timestamps are no times.
 	maxSlowdown = 20
-	// overhead is what packet headers add to the payload, in percent.
-	overhead = 5
 )
 
-func wireBits(payload uint64) uint64 { return payload * 8 * (100 + overhead) / 100 }
+func wireBits(payload uint64) uint64 { return payload * 8 * (100 + capacity.Overhead) / 100 }
 
 // encodedRate measures a track by its timestamps. That works behind a bottleneck and during a burst from the cache, where
 // the time of arrival says nothing. It measures between the frames of a group, or between groups of one frame.

@@ -89,7 +89,7 @@ func (n *Neighbour) Shared() bool { return n.Relays() && n.flows.Load() > 1 }
 // NoteProbe reports what a probe has shown: how many bytes have arrived since the last one, and whether the link is
 // queueing, losing packets or held back by flow control. That tells a full link from one further upstream.
 func (n *Neighbour) NoteProbe(now time.Time, bytes uint64, strained bool) {
-	n.wireBytes.Add(bytes)
+	n.wire.add(now, bytes)
 	if strained {
 		n.strainedAt.Store(now.UnixNano())
 	}
@@ -111,7 +111,7 @@ func (o *Origin) addLoadLocked(s sample, now time.Time) {
 		}
 		if !n.load.listed {
 			n.load.listed = true
-			n.wireBytes.Store(0)
+			n.wire.reset()
 			n.load.estimator.Jitter = time.Duration(wire.RouteHash("", []uint64{o.id, uint64(n.id)}) % uint64(maxJitter))
 			o.monitor.links = append(o.monitor.links, n)
 		}
@@ -162,7 +162,7 @@ func (n *Neighbour) noteSurchargeLocked(path string) {
 func (o *Origin) estimateLocked(now time.Time) (changes []route.Change) {
 	for _, n := range o.monitor.links {
 		l := &n.load
-		l.sample.WireBits = 8 * n.wireBytes.Swap(0)
+		l.sample.WireBits, l.sample.WireTime = n.wire.take()
 		l.sample.RTT = time.Duration(n.rtt.Load())
 		l.sample.Strained = now.Sub(time.Unix(0, n.strainedAt.Load())) < strainMemory
 		if l.sample.Bits > 0 {

@@ -330,7 +330,11 @@ func (o *Origin) judgeLocked(s sample, now time.Time) []route.Change {
 
 // use counts the flows that are pulled from the neighbour.
 func (n *Neighbour) use(more int64) {
-	if n.flows.Add(more) == 1 && more > 0 && n.onUse != nil && !n.o.monitor.trusting {
+	if n.flows.Add(more) != 1 || more <= 0 {
+		return
+	}
+	n.wire.reset() // the probes may have paused
+	if n.onUse != nil && !n.o.monitor.trusting {
 		n.onUse()
 	}
 }

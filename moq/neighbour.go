@@ -30,8 +30,8 @@ type Neighbour struct {
 	onUse   func()       // guarded by o.mu
 	slowAt  time.Time    // when a broadcast last left it because it was too slow; guarded by o.mu
 
-	strainedAt atomic.Int64  // see NoteProbe; Unix nanoseconds
-	wireBytes  atomic.Uint64 // see NoteProbe; since the last sample
+	strainedAt atomic.Int64 // see NoteProbe; Unix nanoseconds
+	wire       wireMeter    // what has arrived since the last sample, see NoteProbe
 	load       linkLoad
 }
 

@@ -72,6 +72,7 @@ const (
 type Sample struct {
 	Bits     uint64        // what the flows have received
 	WireBits uint64        // all that has arrived, with packet headers and data that was no longer wanted
+	WireTime time.Duration // how long WireBits took to arrive; probes count them, and keep other times than samples
 	Flows    []Flow        // Take changes this slice
 	RTT      time.Duration // the link's round trip without a queue; 0 = unknown
 	Strained bool          // the link has recently queued or lost packets, or been held back by flow control
@@ -122,10 +123,7 @@ func (e *Estimator) Capacity() uint64 { return e.capacity }
 
 // Throughput returns the most that the link delivered while it was last full or draining, in bit/s; 0 = unknown. The capacity
 // can be far lower: it rests on a short measurement, and leaves room for the backlog to drain.
-func (e *Estimator) Throughput() uint64 {
-	onTheWire := e.peak.rate * 100 / leastPayload
-	return max(e.full.delivered, onTheWire)
-}
+func (e *Estimator) Throughput() uint64 { return max(e.full.delivered, e.peak.rate) }
 
 // Congested reports whether the lag of the link's flows is being dealt with, here or upstream, or was a moment ago. They
 // then arrive at other rates than they need.
@@ -141,10 +139,10 @@ func (e *Estimator) Take(now time.Time, s Sample) {
 	e.rtt = s.RTT
 	if now.After(e.window.begins) {
 		e.window.bits += s.Bits
-		e.window.wireBits += s.WireBits
+		e.window.wire.add(s)
 	}
 	if e.state == draining {
-		e.peak.add(now, s.WireBits, e.stretched(measureTime))
+		e.peak.add(s, e.stretched(measureTime))
 	}
 	quorum := 2 // a single flow may have a slow publisher
 	if e.step > 0 || e.state == draining {
@@ -267,9 +265,10 @@ func (e *Estimator) takeDraining(now time.Time, found evidence) {
 	case !found.lagging:
 		e.excuses = 0
 		e.full.delivered = max(e.full.delivered, delivered)
-		if e.peak.rate > percent(e.full.initial, refutedAbove) { // the link was slow for a moment, as when its round trip rises
-			e.full.delivered = max(e.full.delivered, e.peak.rate)
-			e.capacity = max(e.capacity, e.peak.rate)
+		usable := percent(e.peak.rate, leastPayload)
+		if usable > percent(e.full.initial, refutedAbove) { // the link was slow for a moment, as when its round trip rises
+			e.full.delivered = max(e.full.delivered, usable)
+			e.capacity = max(e.capacity, usable)
 		}
 		e.enter(steady, now, 0, found)
 	case delivered > percent(e.full.delivered, 100+tolerance): // the sender had not adapted yet, or the link has widened
@@ -291,7 +290,7 @@ func (e *Estimator) takeDraining(now time.Time, found evidence) {
 
 func (e *Estimator) shed(now time.Time, delivered uint64, found evidence) {
 	e.full = overload{delivered: delivered, initial: delivered, demand: found.load, average: found.average}
-	e.step, e.peak = 0, peak{part: window{begins: now}}
+	e.step, e.peak = 0, peak{}
 	e.capacity = max(delivered-e.margin(delivered, found), 1)
 	e.enter(draining, now, e.stretched(drainTime), found)
 }

@@ -46,7 +46,7 @@ func (l *link) run(d time.Duration) (moves int, worst float64) {
 		}
 		sent := min(l.backlog+tick.Seconds(), speed*tick.Seconds())
 		l.backlog = min(l.backlog+tick.Seconds()-sent, 5)
-		s := Sample{Bits: uint64(sent * flowRate * float64(n)), Strained: l.backlog > 0 && l.upstream == 0}
+		s := Sample{Bits: uint64(sent * flowRate * float64(n)), WireTime: tick, Strained: l.backlog > 0 && l.upstream == 0}
 		s.WireBits = s.Bits + l.leftover/uint64(time.Second/tick)
 		for range n {
 			s.Flows = append(s.Flows, Flow{Rate: flowRate, Delay: time.Duration(l.backlog * float64(time.Second)), Foreign: l.foreign})
@@ -120,7 +120,7 @@ func TestSlowMomentIsCorrected(t *testing.T) {
 // lagging returns a sample of a strained link whose flows have the same delay, and which delivers a rate in bit/s.
 func lagging(flows int, f Flow, rate uint64) Sample {
 	bits := rate / uint64(time.Second/tick)
-	return Sample{Bits: bits, WireBits: bits, Flows: slices.Repeat([]Flow{f}, flows), Strained: true}
+	return Sample{Bits: bits, WireBits: bits, WireTime: tick, Flows: slices.Repeat([]Flow{f}, flows), Strained: true}
 }
 
 // TestIdleLinkGetsTimeToSpeedUp: eight flows move to a link that carries ten, but whose sender begins slowly.
@@ -191,10 +191,63 @@ func TestRepairedLossIsNoDelivery(t *testing.T) {
 		}
 		e.Take(time.Unix(1e9, 0).Add(i*tick), s)
 	}
-	if c := e.Capacity(); c == 0 || c > percent(width, 100+tolerance) {
+	if c := e.Capacity(); c == 0 || c > width {
 		t.Errorf("a capacity of %d, on a link that carries %d", c, width)
 	}
+	if got, most := e.Throughput(), percent(width, 103); got > most {
+		t.Errorf("a throughput of %d, although even full packets bring no more than %d", got, most)
+	}
 }
+
+// TestLargeFramesCountInFull: the headers of large frames take less than flows allow for them. A link then carries flows whose
+// rates add up to more than its own.
+func TestLargeFramesCountInFull(t *testing.T) {
+	const width, carried = 100 * flowRate, 102 * flowRate
+	var e Estimator
+	for delay := time.Second; e.Capacity() == 0 && delay < 3*time.Second; delay += tick {
+		s := lagging(150, Flow{Rate: flowRate, Delay: delay}, carried)
+		s.WireBits = width / uint64(time.Second/tick)
+		e.Take(time.Unix(1e9, 0).Add(delay), s)
+	}
+	if !near(e.Throughput(), carried) {
+		t.Errorf("the throughput is %d bit/s, want %d", e.Throughput(), carried)
+	}
+}
+
+// TestTimingOfProbesDoesNotMatter: two probes count the wire for each sample, and the second is due at about the same time as
+// the sample. Whether it comes just before or just after must not change what the link is thought to carry.
+func TestTimingOfProbesDoesNotMatter(t *testing.T) {
+	const width, probeEvery = 6 * flowRate, tick / 2
+	// A burst follows a repaired loss, and makes the wire's count the upper limit. Without one, it is the lower limit.
+	for _, received := range []uint64{width / 2, 2 * width} {
+		measure := func(isLate func(sample int) bool) (capacity, throughput uint64) {
+			var e Estimator
+			var counted time.Duration
+			for i := range int(drainTime / tick) {
+				since := time.Duration(i+1) * tick
+				s := lagging(10, Flow{Rate: flowRate, Delay: time.Second + since}, received)
+				if s.WireTime = since - counted; isLate(i) {
+					s.WireTime -= probeEvery
+				}
+				counted += s.WireTime
+				s.WireBits = uint64(width * s.WireTime / time.Second)
+				e.Take(time.Unix(1e9, 0).Add(since), s)
+			}
+			return e.Capacity(), e.Throughput()
+		}
+		wantCapacity, wantThroughput := measure(func(int) bool { return false })
+		for late := range int(drainTime / tick) {
+			capacity, throughput := measure(func(sample int) bool { return sample == late })
+			if !near(capacity, wantCapacity) || !near(throughput, wantThroughput) {
+				t.Errorf("flows get %d, and a probe misses sample %d: capacity %d and throughput %d, want %d and %d",
+					received, late, capacity, throughput, wantCapacity, wantThroughput)
+			}
+		}
+	}
+}
+
+// near reports whether two rates differ by no more than rounding.
+func near(a, b uint64) bool { return max(a, b)-min(a, b) < 10 }
 
 // TestBurstsOfALongLink: flow control lets a link with a round trip of a second deliver once a second.
 func TestBurstsOfALongLink(t *testing.T) {
@@ -202,7 +255,7 @@ func TestBurstsOfALongLink(t *testing.T) {
 	for phase := range rtt / tick {
 		var e Estimator
 		for i := range 10 * time.Second / tick {
-			s := Sample{RTT: rtt, Strained: true}
+			s := Sample{WireTime: tick, RTT: rtt, Strained: true}
 			if i%(rtt/tick) == phase {
 				s.Bits, s.WireBits = width, width
 			}
