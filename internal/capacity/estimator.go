@@ -31,6 +31,9 @@ const (
 	// drainTime is how long a backlog is given to drain, before the link is judged again. The first handOverTime of that
 	// is not measured, because the broadcasts that leave still use the link.
 	drainTime, handOverTime = 3 * time.Second, 1500 * time.Millisecond
+	// relapseTime is how soon lag has to return during a trial to count as lasting. A trial can fill a link exactly, and
+	// flows then fall behind and catch up in turn.
+	relapseTime = 2 * time.Second
 	// catchUpTime is how long a backlog should take to drain at most.
 	catchUpTime = 2 * drainTime
 	// upstreamTime is how long lag is put down to a relay upstream that has announced a surcharge, and how long a link
@@ -226,9 +229,8 @@ func (e *Estimator) raise(now time.Time, found evidence, strained bool) {
 func (e *Estimator) takeMeasuring(now time.Time, found evidence, strained bool) {
 	delivered := e.window.usable(now)
 	fallingBehind := found.delay > e.delay+e.delay*tolerance/100 || delivered < percent(found.load, 100-2*tolerance)
-	burstGap := e.stretched(measureTime) - measureTime // each burst of a long link ends the lag for a moment
 	switch {
-	case !found.lagging && now.Sub(e.laggedAt) >= burstGap:
+	case !found.lagging && now.Sub(e.laggedAt) >= e.longestGap(now):
 		e.enter(steady, now, 0, found)
 	case found.moved:
 		e.enter(measuring, now, max(e.until.Sub(now), e.stretched(measureTime)), found)
@@ -247,6 +249,15 @@ func (e *Estimator) takeMeasuring(now time.Time, found evidence, strained bool) 
 	if e.state == measuring && now.Sub(e.window.begins) >= e.stretched(longestWindow) {
 		e.window, e.until = window{begins: now}, now.Add(e.stretched(measureTime))
 	}
+}
+
+// longestGap returns how long the lag can pause without ending a measurement.
+func (e *Estimator) longestGap(now time.Time) time.Duration {
+	burstGap := e.stretched(measureTime) - measureTime // each burst of a long link ends the lag for a moment
+	if e.step > 0 && now.Before(e.raiseAt) {
+		return burstGap + relapseTime
+	}
+	return burstGap
 }
 
 // catchesUp reports whether a link that delivers a rate is working off a burst, and will soon be done.

@@ -102,6 +102,57 @@ func TestRaiseShowsOnALinkWithRoom(t *testing.T) {
 	}
 }
 
+// onTrial returns a link for two flows, to which the second has just returned.
+func onTrial() *link {
+	l := newLink()
+	l.offered, l.width = 4, 2*flowRate
+	for l.step == 0 {
+		l.run(tick)
+	}
+	return l
+}
+
+// stutter lets the link's flows be delayed for a moment, once in each period. It ends early if the capacity changes.
+func (l *link) stutter(lasts, period, delay time.Duration) {
+	for before, since := l.Capacity(), time.Duration(0); since < lasts && l.Capacity() == before; since += tick {
+		f := Flow{Rate: flowRate}
+		if since%period < measureTime-tick {
+			f.Delay = delay
+		}
+		if since%period > 0 { // the delay grows while it lasts
+			f.Delay += f.Delay / 4
+		}
+		l.now = l.now.Add(tick)
+		l.Take(l.now, lagging(l.flows(), f, l.width))
+	}
+}
+
+// TestTrialThatFillsTheLinkFails: a link that is filled exactly has no growing backlog. Its flows fall behind in each group, and
+// catch up before a measurement is over.
+func TestTrialThatFillsTheLinkFails(t *testing.T) {
+	l := onTrial()
+	if l.flows() != 2 {
+		t.Fatalf("the trial has %d flows, want 2", l.flows())
+	}
+	if l.stutter(2*time.Second, time.Second, slowAbove); l.flows() != 1 {
+		t.Errorf("%d flows after they have been slow twice in a row, want 1", l.flows())
+	}
+}
+
+// TestTrialOutlastsHiccups: lag that is rare or slight neither ends a trial nor holds up the next.
+func TestTrialOutlastsHiccups(t *testing.T) {
+	for name, c := range map[string]struct{ period, delay time.Duration }{
+		"rare":   {5 * time.Second, slowAbove},
+		"slight": {time.Second, laggingAbove + tick},
+	} {
+		l := onTrial()
+		before := l.Capacity()
+		if l.stutter(shortestHold+time.Second, c.period, c.delay); l.Capacity() <= before {
+			t.Errorf("%s lag: the capacity is %d after %d, want a raise", name, l.Capacity(), before)
+		}
+	}
+}
+
 func TestSlowMomentIsCorrected(t *testing.T) {
 	l := newLink()
 	l.width = 20 * flowRate
