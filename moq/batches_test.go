@@ -63,3 +63,26 @@ func TestLargeLinkComesAndGoes(t *testing.T) {
 		}
 	}
 }
+
+// TestReadersAreReportedInOrder: the table admits broadcasts to a link in the order in which it hears of their readers. Of a
+// crowd that needs several batches, those who came first are reported first.
+func TestReadersAreReportedInOrder(t *testing.T) {
+	o := NewRoutedOrigin(route.Config{Self: 99}, NewCache(0))
+	var reported []string
+	o.Protect(func(path string) bool {
+		reported = append(reported, path)
+		return false
+	})
+	var want []string
+	o.mu.Lock()
+	for i := range 2 * many { // each path changes twice
+		o.readersChangedLocked(numbered(i % many))
+	}
+	o.mu.Unlock()
+	for i := range many {
+		want = append(want, numbered(i))
+	}
+	if o.Advance(at); !slices.Equal(reported, want) {
+		t.Errorf("%d paths are reported, beginning with %v, want %d in order", len(reported), reported[:3], len(want))
+	}
+}

@@ -193,9 +193,7 @@ func (b *Broadcast) reroute(source Source, now time.Time) {
 		t.mu.Unlock()
 	}
 	b.mu.Unlock()
-	for _, w := range moving {
-		source.Open(w)
-	}
+	openAll(moving)
 }
 
 // retry requests a stranded track again from the current source, unless that is the one that it has just lost, which

@@ -44,7 +44,7 @@ type Origin struct {
 	serving  int                              // number of available names
 	watchers map[string]map[*Watcher]struct{} // by prefix
 	watched  pathList                         // the keys of watchers
-	carries  map[string]struct{}              // paths that have gained or lost readers since Advance
+	carries  pathQueue                        // paths that have gained or lost readers since Advance
 	moves    []func()                         // pending switches and ends of broadcasts
 	changed  gate.Gate                        // opens when any path changes
 	duec     chan struct{}                    // has a token when Due may have changed
@@ -109,7 +109,7 @@ func NewRoutedOrigin(cfg route.Config, cache *Cache) *Origin {
 	cfg.Batch = pathBatch
 	return &Origin{
 		id: cfg.Self, cache: cache, table: route.New(cfg), names: make(map[string]*name), watchers: make(map[string]map[*Watcher]struct{}),
-		carries: make(map[string]struct{}), now: time.Unix(0, 0), duec: make(chan struct{}, 1), keeper: make(chan struct{}, 1),
+		now: time.Unix(0, 0), duec: make(chan struct{}, 1), keeper: make(chan struct{}, 1),
 		monitor:   monitor{flows: make(map[string]*flow), orphans: make(map[*Broadcast]time.Time)},
 		protected: make(map[string]struct{}), publications: make(map[string]map[string]publication),
 	}
@@ -282,7 +282,7 @@ func (o *Origin) carryLocked(path string, b *Broadcast) {
 
 // readersChangedLocked has the next Advance tell the table whether a path has readers.
 func (o *Origin) readersChangedLocked(path string) {
-	o.carries[path] = struct{}{}
+	o.carries.add(path)
 	o.signalLocked()
 }
 
@@ -304,7 +304,7 @@ func (o *Origin) Advance(now time.Time) {
 			changes := append(o.reportPlanLocked(), o.table.Advance(now)...)
 			next := o.table.Next()
 			changes = append(changes, o.reportCarriesLocked()...)
-			more = len(o.carries) > 0 || !next.IsZero() && !next.After(now)
+			more = !o.carries.empty() || !next.IsZero() && !next.After(now)
 			return changes
 		})
 		if more {
@@ -316,15 +316,7 @@ func (o *Origin) Advance(now time.Time) {
 
 // reportCarriesLocked reports a batch of the paths that have gained or lost readers.
 func (o *Origin) reportCarriesLocked() (changes []route.Change) {
-	var paths []string
-	for path := range o.carries {
-		if paths = append(paths, path); len(paths) == pathBatch {
-			break
-		}
-	}
-	slices.Sort(paths)
-	for _, path := range paths {
-		delete(o.carries, path)
+	for _, path := range o.carries.takeBatch() {
 		changes = append(changes, o.reportCarryLocked(path)...)
 	}
 	return changes
@@ -335,7 +327,7 @@ func (o *Origin) reportCarriesLocked() (changes []route.Change) {
 func (o *Origin) Due() (at time.Time, changed <-chan struct{}) {
 	o.mu.Lock()
 	defer o.mu.Unlock()
-	if len(o.carries) > 0 || o.replan {
+	if !o.carries.empty() || o.replan {
 		return o.now, o.duec
 	}
 	at = o.table.Next()

@@ -1,6 +1,10 @@
 package moq
 
-import "github.com/moqmesh/moqmesh/internal/route"
+import (
+	"slices"
+
+	"github.com/moqmesh/moqmesh/internal/route"
+)
 
 // Protect sets which broadcasts are pulled over two routes while they have viewers here; nil = none.
 // match is called with locks held, so it must be quick and must not call back.
@@ -9,10 +13,15 @@ func (o *Origin) Protect(match func(path string) bool) {
 	defer o.mu.Unlock()
 	o.protects = match
 	o.replan = o.replan || o.plan != nil
+	var carried []string
 	for path, n := range o.names {
 		if n.b != nil && n.b.carried.on() {
-			o.carries[path] = struct{}{}
+			carried = append(carried, path)
 		}
+	}
+	slices.Sort(carried)
+	for _, path := range carried {
+		o.carries.add(path)
 	}
 	o.signalLocked()
 }
@@ -89,7 +98,5 @@ func (b *Broadcast) protect(second Source) {
 		t.mu.Unlock()
 	}
 	b.mu.Unlock()
-	for _, w := range opened {
-		second.Open(w)
-	}
+	openAll(opened)
 }

@@ -120,7 +120,11 @@ func (b *Broadcast) share(list []publisher) {
 	openAll(opened)
 }
 
+// openAll requests tracks from the sources of their writers, sorted by key so that the order of a map decides nothing.
 func openAll(writers []*TrackWriter) {
+	slices.SortStableFunc(writers, func(a, b *TrackWriter) int {
+		return cmp.Or(cmp.Compare(a.Key().Suffix, b.Key().Suffix), cmp.Compare(a.Key().Name, b.Key().Name))
+	})
 	for _, w := range writers {
 		w.feed.source.Open(w)
 	}

@@ -3,6 +3,7 @@ package moq
 import (
 	"errors"
 	"fmt"
+	"slices"
 	"strings"
 	"testing"
 	"time"
@@ -409,5 +410,30 @@ func TestResumeIsForThoseWhoWereThere(t *testing.T) {
 	m.subscribe()
 	if d, _ := m.feed(1).Demand(); d.Start != (Start{}) {
 		t.Errorf("a later reader has it asked from %+v, want the live edge", d.Start)
+	}
+}
+
+// TestTracksAreRequestedInOrder: a new or second route is asked for the tracks in the same order each time.
+func TestTracksAreRequestedInOrder(t *testing.T) {
+	m := newMover(t)
+	var want []TrackKey
+	for name := 'a'; name <= 'z'; name++ {
+		key := TrackKey{Name: string(name)}
+		if _, err := m.b.Subscribe(key, SubscribeOptions{}, nil); err != nil {
+			t.Fatal(err)
+		}
+		want = append(want, key)
+	}
+	m.move()
+	second := &fakeSource{}
+	m.b.protect(second)
+	for route, source := range map[string]*fakeSource{"new": m.src[1], "second": second} {
+		var got []TrackKey
+		for _, w := range source.opened {
+			got = append(got, w.Key())
+		}
+		if !slices.Equal(got, want) {
+			t.Errorf("the %s route is asked for %v, want %v", route, got, want)
+		}
 	}
 }
