@@ -7,6 +7,7 @@ import (
 	"maps"
 	"os"
 	"path/filepath"
+	"regexp"
 	"slices"
 	"strconv"
 	"strings"
@@ -68,7 +69,6 @@ func mustPass(t *testing.T, text string) simmesh.Verdict {
 }
 
 func TestScripts(t *testing.T) {
-	testtool.Slow(t)
 	if *scriptFlag != "" {
 		mustPass(t, *scriptFlag)
 		return
@@ -81,6 +81,9 @@ func TestLongScripts(t *testing.T) {
 	mustPassAll(t, "testdata/long")
 }
 
+// slowScript matches the scripts that move so much media that they take a second or more.
+var slowScript = regexp.MustCompile(`^(full-|layer-resumes-|merged-group-)`)
+
 func mustPassAll(t *testing.T, folder string) {
 	files, err := filepath.Glob(filepath.Join(folder, "*.txt"))
 	if err != nil || len(files) == 0 {
@@ -88,6 +91,7 @@ func mustPassAll(t *testing.T, folder string) {
 	}
 	for _, file := range files {
 		t.Run(strings.TrimSuffix(filepath.Base(file), ".txt"), func(t *testing.T) {
+			testtool.SlowUnless(t, !slowScript.MatchString(filepath.Base(file)))
 			text, err := os.ReadFile(file)
 			if err != nil {
 				t.Fatal(err)
