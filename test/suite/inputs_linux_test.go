@@ -76,7 +76,7 @@ func undeclaredInputs(t *testing.T, root string, packages []string) map[string][
 	}
 	args := slices.Concat(list("test -vet=off -short -count=1 "+packagesAtOnce), []string{"-exec", dir + "/tracer"}, packages)
 	cmd := exec.CommandContext(t.Context(), "go", args...)
-	cmd.Dir = root
+	cmd.Dir, cmd.Env = root, append(os.Environ(), cached.env...)
 	if out, err := cmd.CombinedOutput(); err != nil {
 		t.Fatalf("go test: %v\n%s", err, out)
 	}

@@ -21,6 +21,8 @@ var (
 	packagesAtOnce = fmt.Sprintf("-p=%d -timeout=30m", atOnce)
 	// Process tests run one package at a time, because relays react to an overloaded machine as they would in production.
 	testsAtOnce = fmt.Sprintf("-p=1 -parallel=%d -timeout=40m", atOnce)
+	// Collecting less often saves the linker a third of its time, and tests a fifth. The tests in full run at the default.
+	lessGC = []string{"GOGC=400"}
 	// By default the race detector sleeps for a second whenever a program exits, and script tests start hundreds.
 	raceEnv = []string{"CGO_ENABLED=1", "GORACE=atexit_sleep_ms=0", "GOFLAGS=$GOFLAGS $MOQMESH_RACE_FLAGS"}
 
@@ -30,8 +32,8 @@ var (
 
 // Only the mode cached takes results from Go's cache.
 var (
-	cached    = &mode{short: true, flags: packagesAtOnce}
-	repeated  = &mode{short: true, flags: packagesAtOnce + " -count=20"}
+	cached    = &mode{short: true, flags: packagesAtOnce, env: lessGC}
+	repeated  = &mode{short: true, flags: packagesAtOnce + " -count=20", env: lessGC}
 	plainQUIC = &mode{short: true, flags: packagesAtOnce + " -count=1", env: []string{"GOWORK=off"}}
 	raced     = &mode{short: true, flags: packagesAtOnce + " -count=1 -race", env: raceEnv}
 	inFull    = &mode{flags: packagesAtOnce + " -count=1"}
