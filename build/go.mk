@@ -3,7 +3,7 @@ SHELL       := bash
 .SHELLFLAGS := -o pipefail -c
 GO          ?= go
 VERSION     ?= $(shell git describe --tags --always --dirty 2>/dev/null || echo devel)
-STAMP       := -buildvcs=auto -ldflags '-s -w -X github.com/moqmesh/moqmesh/internal/build.version=$(VERSION)'
+STAMP        = -buildvcs=auto -ldflags '-s -w -X github.com/moqmesh/moqmesh/internal/build.version=$(VERSION)'
 
 # All targets compile alike, also where a test calls Go, so that they share one build in Go's cache. The relay's profile
 # is left to the targets that ship programs, because all of the relay's imports are compiled again for it.
@@ -44,7 +44,7 @@ linter:
 	@GOWORK=off GOBIN=$(CURDIR)/bin/tools $(GO) install -ldflags '-s -w' github.com/golangci/golangci-lint/v2/cmd/golangci-lint@v2.16.0
 
 # test/suite knows the suites, and has .ci/install and the targets below prepare them.
-SUITE = $(GO) run ./test/suite -pkg '$(PKG)' -run '$(value RUN)' $(if $(COUNT),-count $(COUNT)) $(if $(V),-v)
+SUITE = $(GO) run ./test/suite -pkg '$(PKG)' -run '$(subst ','\'',$(value RUN))' $(if $(COUNT),-count $(COUNT)) $(if $(filter-out 0,$(V)),-v)
 export PATH := $(CURDIR)/.forge/bin:$(PATH)
 export MOQMESH_NODE_VERSION := $(shell node --version 2>/dev/null)
 

@@ -13,25 +13,26 @@ import (
 	"github.com/moqmesh/moqmesh/internal/test/testtool"
 )
 
-// testFile is a Go file with tests.
-type testFile struct {
+// goFile is a Go file, with or without tests.
+type goFile struct {
 	path   string // from the repository's root, with slashes
 	source []byte
 	tests  []string // names of its tests, fuzz targets and examples
 }
 
-// testFunction finds the declaration of a test. gofmt keeps each at the start of a line, and parsing would take seconds.
-var testFunction = regexp.MustCompile(`^func ((?:Test|Fuzz)\w*)\(\w+ \*testing\.[TF]\)|^func (Example\w*)\(\)`)
+// testFunction finds the declaration of a test, by the rule in "go help testfunc". gofmt keeps each at the start of a line,
+// and parsing would take seconds.
+var testFunction = regexp.MustCompile(`^func ((?:Test|Fuzz|Example)(?:[^\p{Ll}(][^(]*)?)\(`)
 
-// readTestFiles reads the test files below a folder, whatever their build tags.
-func readTestFiles(root string) (files []testFile, err error) {
+// readGoFiles reads the Go files below a folder, whatever their build tags.
+func readGoFiles(root string) (files []goFile, err error) {
 	tree := os.DirFS(root)
 	err = walkSources(tree, func(name string) error {
-		if !strings.HasSuffix(name, "_test.go") {
+		if path.Ext(name) != ".go" {
 			return nil
 		}
 		source, err := fs.ReadFile(tree, name)
-		files = append(files, parseTestFile(name, source))
+		files = append(files, parseGoFile(name, source))
 		return err
 	})
 	return files, err
@@ -52,23 +53,26 @@ func walkSources(tree fs.FS, visit func(name string) error) error {
 	})
 }
 
-func parseTestFile(name string, source []byte) testFile {
-	f := testFile{path: name, source: source}
+func parseGoFile(name string, source []byte) goFile {
+	f := goFile{path: name, source: source}
+	if !strings.HasSuffix(name, "_test.go") {
+		return f
+	}
 	for line := range bytes.Lines(source) {
 		if !bytes.HasPrefix(line, []byte("func ")) {
 			continue
 		}
-		if m := testFunction.FindSubmatch(line); m != nil {
-			f.tests = append(f.tests, string(m[1])+string(m[2]))
+		if m := testFunction.FindSubmatch(line); m != nil && string(m[1]) != "TestMain" {
+			f.tests = append(f.tests, string(m[1]))
 		}
 	}
 	return f
 }
 
-func (f testFile) folder() string { return path.Dir(f.path) }
+func (f goFile) folder() string { return path.Dir(f.path) }
 
 // builds reports whether Go compiles the file for a system, with some build tags.
-func (f testFile) builds(system string, tags []string) bool {
+func (f goFile) builds(system string, tags []string) bool {
 	c := build.Default
 	c.GOOS, c.BuildTags = system, tags
 	c.OpenFile = func(string) (io.ReadCloser, error) { return io.NopCloser(bytes.NewReader(f.source)), nil }

@@ -2,7 +2,7 @@
 //
 //	suite [-pkg PATTERNS] [-run REGEXP] [-count N] [-v] NAME...
 //
-// NAME is a suite or a tier; suites.go lists them. It prints the output of failed tests, what was skipped, and after
+// NAME is a suite or a tier; without one, it lists them. It prints the output of failed tests, what was skipped, and after
 // several suites a table of results and times. It exits with status 1 if a test failed or none ran.
 package main
 
@@ -21,7 +21,7 @@ import (
 type options struct {
 	packages []string // patterns as for "go test"; none = all
 	run      string   // as for "go test -run"
-	count    int      // how often each test runs; 0 = as the suite says
+	count    uint     // how often each test runs; 0 = as the suite says
 	verbose  bool
 }
 
@@ -29,10 +29,12 @@ func main() {
 	var o options
 	flag.Func("pkg", "run only these packages", func(list string) error { o.packages = strings.Fields(list); return nil })
 	flag.StringVar(&o.run, "run", "", "run only the tests that match")
-	flag.IntVar(&o.count, "count", 0, "run each test this often, and take no result from Go's cache")
+	flag.UintVar(&o.count, "count", 0, "run each test this often, and take no result from Go's cache")
 	flag.BoolVar(&o.verbose, "v", false, "print the output of every test")
 	flag.Parse()
-	if err := runAll(flag.Args(), o); err != nil {
+	if flag.NArg() == 0 {
+		fmt.Printf("Name a suite, as in \"make suite S=up\":\n%s\n", listing())
+	} else if err := runAll(flag.Args(), o); err != nil {
 		fmt.Fprintln(os.Stderr, "suite:", err)
 		os.Exit(1)
 	}
@@ -47,13 +49,17 @@ func runAll(names []string, o options) error {
 	if err != nil {
 		return err
 	}
-	files, err := readTestFiles(testtool.Root())
+	files, err := readGoFiles(testtool.Root())
+	if err != nil {
+		return err
+	}
+	selected, err := newSelection(files, o.packages, o.run)
 	if err != nil {
 		return err
 	}
 	var rows, failed []string
 	for _, s := range chosen {
-		calls, err := s.plan(files, o)
+		calls, err := s.plan(files, selected)
 		if err != nil {
 			return err
 		}
@@ -94,9 +100,6 @@ func named(names []string) (chosen []suite, err error) {
 		if len(chosen) == before {
 			return nil, fmt.Errorf("there is no suite %q; want one of:\n%s", name, listing())
 		}
-	}
-	if len(chosen) == 0 {
-		return nil, fmt.Errorf("name a suite, as in \"make suite S=up\":\n%s", listing())
 	}
 	return chosen, nil
 }

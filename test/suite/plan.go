@@ -2,11 +2,8 @@ package main
 
 import (
 	"cmp"
-	"fmt"
 	"maps"
-	"os"
 	"path"
-	"regexp"
 	"runtime"
 	"slices"
 	"strings"
@@ -15,11 +12,11 @@ import (
 // call is one run of "go test".
 type call struct {
 	packages []string
-	run      string // "" = all their tests
+	skip     []string // tests of the package that belong to another suite
 }
 
 // names reports whether a pattern of [suite.tests] names a test.
-func names(pattern string, f testFile, test string) bool {
+func names(pattern string, f goFile, test string) bool {
 	if folder, name, ok := strings.Cut(pattern, ":"); ok {
 		return folder == f.folder() && name == test
 	}
@@ -27,13 +24,13 @@ func names(pattern string, f testFile, test string) bool {
 	return matches || pattern == "." || strings.HasPrefix(f.path, pattern+"/")
 }
 
-func (s suite) names(f testFile, test string) bool {
+func (s suite) names(f goFile, test string) bool {
 	return slices.ContainsFunc(s.tests, func(pattern string) bool { return names(pattern, f, test) })
 }
 
 // testsIn returns the tests of a file that the suite runs on a system.
-func (s suite) testsIn(f testFile, system string) []string {
-	if !f.builds(system, s.mode.tags) {
+func (s suite) testsIn(f goFile, system string) []string {
+	if len(f.tests) == 0 || !f.builds(system, s.mode.tags) {
 		return nil
 	}
 	return slices.DeleteFunc(slices.Clone(f.tests), func(test string) bool {
@@ -42,62 +39,42 @@ func (s suite) testsIn(f testFile, system string) []string {
 	})
 }
 
-// plan returns the calls that run the suite's tests, as far as the options leave any. Packages that run whole share a call.
-func (s suite) plan(files []testFile, o options) ([]call, error) {
-	top, subtests, hasSubtests := strings.Cut(o.run, "/")
-	wanted, err := regexp.Compile(top)
-	if err != nil {
-		return nil, fmt.Errorf("RUN: %w", err)
-	}
-	picked, partial := make(map[string][]string), make(map[string]bool) // by folder
+// plan returns the calls that run the suite's tests, as far as the selection leaves any. Packages that run whole share a call.
+func (s suite) plan(files []goFile, selected selection) (calls []call, err error) {
+	picked, others := make(map[string]bool), make(map[string][]string) // by folder
 	for _, f := range files {
-		if !o.includes(f.folder()) || !f.builds(runtime.GOOS, s.mode.tags) {
+		if !selected.hasFolder(f.folder()) || !f.builds(runtime.GOOS, s.mode.tags) {
 			continue
 		}
 		own := s.testsIn(f, runtime.GOOS)
-		partial[f.folder()] = partial[f.folder()] || len(own) < len(f.tests)
-		for _, test := range own {
-			if wanted.MatchString(test) {
-				picked[f.folder()] = append(picked[f.folder()], test)
+		// The quick tests also compile the packages that have no tests.
+		if slices.ContainsFunc(own, selected.hasTest) || s.mode == cached && len(selected.tests) == 0 {
+			picked[f.folder()] = true
+		}
+		for _, test := range f.tests {
+			if !slices.Contains(own, test) {
+				others[f.folder()] = append(others[f.folder()], test)
 			}
 		}
 	}
 	folders := slices.SortedFunc(maps.Keys(picked), slowestFirst)
-	if s.recent > 0 && len(o.packages) == 0 {
+	if s.recent > 0 && len(selected.packages) == 0 {
 		if folders, err = recentlyChanged(folders, s.recent); err != nil {
 			return nil, err
 		}
 	}
-	var calls []call
-	whole := call{run: o.run}
+	var whole call
 	for _, folder := range folders {
-		if !partial[folder] {
+		if len(others[folder]) > 0 {
+			calls = append(calls, call{[]string{packagePath(folder)}, others[folder]})
+		} else {
 			whole.packages = append(whole.packages, packagePath(folder))
-			continue
 		}
-		run := "^(" + strings.Join(picked[folder], "|") + ")$"
-		if hasSubtests {
-			run += "/" + subtests
-		}
-		calls = append(calls, call{[]string{packagePath(folder)}, run})
 	}
 	if len(whole.packages) > 0 {
 		calls = slices.Insert(calls, 0, whole)
 	}
 	return calls, nil
-}
-
-// includes reports whether the package in a folder is among those that were asked for, and can be built.
-func (o options) includes(folder string) bool {
-	if strings.HasPrefix(folder, additions) && os.Getenv("GOWORK") == "off" {
-		return false
-	}
-	name := path.Clean(packagePath(folder))
-	return len(o.packages) == 0 || slices.ContainsFunc(o.packages, func(pattern string) bool {
-		pattern = path.Clean(pattern)
-		parent, below := strings.CutSuffix(pattern, "...")
-		return pattern == name || below && strings.HasPrefix(name+"/", parent)
-	})
 }
 
 // slowest are the packages that should start first, so that none of them runs alone at the end.

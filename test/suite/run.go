@@ -14,9 +14,9 @@ import (
 
 // run prepares the suite and makes its calls. The time that it returns leaves out the preparation.
 func (s suite) run(calls []call, o options) (time.Duration, error) {
-	// A suite that installs what it needs has no excuse for skipping a test.
-	installs := len(s.needs) > 0 && os.Getenv("MOQMESH_STRICT") != "0"
-	if installs {
+	// A suite installs what it needs, and so has no excuse for skipping a test. The quick tests also run on other systems.
+	strict := testtool.Strict() || s.mode != cached && os.Getenv("MOQMESH_STRICT") != "0"
+	if strict && len(s.needs) > 0 {
 		if err := prepare(testtool.Root(".ci/install"), s.needs); err != nil {
 			return 0, err
 		}
@@ -27,7 +27,7 @@ func (s suite) run(calls []call, o options) (time.Duration, error) {
 		}
 	}
 	began := time.Now()
-	r := newReport(os.Stdout, o.verbose, installs || testtool.Strict())
+	r := newReport(os.Stdout, o.verbose, strict)
 	var errs error
 	for _, c := range calls {
 		cmd := s.command(c, o)
@@ -62,8 +62,11 @@ func (s suite) command(c call, o options) *exec.Cmd {
 	} else if s.mode == cached && os.Getenv("QUIC_GO_FAST_PATH") != "" { // quic-go reads it before Go's cache is watching
 		args = append(args, "-count=1")
 	}
-	if c.run != "" {
-		args = append(args, "-run="+c.run)
+	if o.run != "" {
+		args = append(args, "-run="+o.run)
+	}
+	if len(c.skip) > 0 {
+		args = append(args, "-skip=^("+strings.Join(c.skip, "|")+")$")
 	}
 	cmd := exec.Command("go", append(args, c.packages...)...)
 	cmd.Env, cmd.Stderr = os.Environ(), os.Stderr

@@ -134,7 +134,7 @@ var suites = []suite{
 		tests: list("test/release test/kubernetes test/compat"),
 	},
 	{
-		name: "interop", about: "[other people's programs](interop/README.md)",
+		name: "interop", about: "other people's relays, libraries and players",
 		tier: behind, area: "protocols, formats, the API",
 		mode: processes, tests: list("interop"), needs: list("ffmpeg chromium peers system"), builds: programs,
 	},

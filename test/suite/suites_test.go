@@ -15,17 +15,17 @@ import (
 	"github.com/moqmesh/moqmesh/internal/test/testtool"
 )
 
-func allTestFiles(t *testing.T) []testFile {
+func allGoFiles(t *testing.T) []goFile {
 	t.Helper()
-	files, err := readTestFiles(testtool.Root())
+	files, err := readGoFiles(testtool.Root())
 	if err != nil || len(files) < 1000 {
-		t.Fatalf("%d test files: %v", len(files), err)
+		t.Fatalf("%d Go files: %v", len(files), err)
 	}
 	return files
 }
 
 // strays returns the tests of a file that no suite runs whole. The long tier counts only for files that need its tag.
-func strays(f testFile) []string {
+func strays(f goFile) []string {
 	left := slices.Clone(f.tests)
 	onlyLong := !f.builds("linux", slices.DeleteFunc(slices.Clone(allTags), func(tag string) bool { return tag == "long" }))
 	for _, s := range suites {
@@ -38,7 +38,7 @@ func strays(f testFile) []string {
 }
 
 func TestEveryTestIsInATier(t *testing.T) {
-	for _, f := range allTestFiles(t) {
+	for _, f := range allGoFiles(t) {
 		if left := strays(f); len(left) > 0 {
 			t.Errorf("no suite runs %s of %s: check its build tags, or add its folder to test/suite/suites.go", strings.Join(left, ", "), f.path)
 		}
@@ -58,15 +58,16 @@ func TestStraysAreFound(t *testing.T) {
 		{"test/up/a_test.go", "slow", true},
 		{"new/a_windows_test.go", "", true},
 	} {
-		source := "package a\n\nfunc TestMain(m *testing.M) {}\nfunc TestA(t *testing.T) {}\nfunc FuzzA(f *testing.F) {}\nfunc Example() {}\n"
+		source := "package a\n\nfunc TestMain(m *testing.M) {}\nfunc TestA(t *testing.T) {}\nfunc FuzzA(f *testing.F) {}\nfunc Example() {}\n" +
+			"func TestÜber(*testing.T) {}\nfunc Testify() {}\nfunc (a) TestB() {}\n"
 		if tc.constraint != "" {
 			source = "//go:build " + tc.constraint + "\n\n" + source
 		}
 		var want []string
 		if tc.stray {
-			want = list("TestA FuzzA Example")
+			want = list("TestA FuzzA Example TestÜber")
 		}
-		if got := strays(parseTestFile(tc.path, []byte(source))); !slices.Equal(got, want) {
+		if got := strays(parseGoFile(tc.path, []byte(source))); !slices.Equal(got, want) {
 			t.Errorf("%+v: the strays are %q, want %q", tc, got, want)
 		}
 	}
@@ -87,10 +88,10 @@ func TestEveryNodeTestIsRun(t *testing.T) {
 
 // A test that is renamed or moved must not leave its suite unnoticed.
 func TestEveryPatternNamesATest(t *testing.T) {
-	files := allTestFiles(t)
+	files := allGoFiles(t)
 	for _, s := range suites {
 		for _, pattern := range s.tests {
-			runsOne := func(f testFile) bool {
+			runsOne := func(f goFile) bool {
 				named := func(test string) bool { return names(pattern, f, test) }
 				return slices.ContainsFunc(f.tests, named) && slices.ContainsFunc(s.testsIn(f, "linux"), named)
 			}
@@ -103,7 +104,7 @@ func TestEveryPatternNamesATest(t *testing.T) {
 
 func TestAtMostTwelveCanaries(t *testing.T) {
 	var canaries []string
-	for _, f := range allTestFiles(t) {
+	for _, f := range allGoFiles(t) {
 		canaries = append(canaries, mustFind(t, "canaries").testsIn(f, "linux")...)
 	}
 	if len(canaries) > 12 {
@@ -143,13 +144,14 @@ func mustFind(t *testing.T, name string) suite {
 
 func TestPlan(t *testing.T) {
 	t.Setenv("GOWORK", "")
-	file := func(path, tag, tests string) testFile {
+	file := func(path, tag, tests string) goFile {
 		if tag != "" {
 			tag = "//go:build " + tag + "\n\n"
 		}
-		return testFile{path, []byte(tag + "package a\n"), list(tests)}
+		return goFile{path, []byte(tag + "package a\n"), list(tests)}
 	}
-	files := []testFile{
+	files := []goFile{
+		file("cmd/a/main.go", "", ""),
 		file("token/a_test.go", "", "TestSign"),
 		file("relay/a_test.go", "", "TestServe"),
 		file("relay/auth/a_test.go", "", "TestGrant"),
@@ -163,20 +165,27 @@ func TestPlan(t *testing.T) {
 		suite, packages, run string
 		want                 []string
 	}{
-		{"quick", "", "", []string{"./relay github.com/quic-go/quic-go/internal/fastpath ./relay/auth ./relaytools ./token"}},
+		{"quick", "", "", []string{"./relay github.com/quic-go/quic-go/internal/fastpath ./cmd/a ./relay/auth ./relaytools ./token"}},
 		{"quick", "./relay/... token/", "", []string{"./relay ./relay/auth ./token"}},
+		{"quick", module + "relay", "", []string{"./relay"}},
 		{"quick", "github.com/quic-go/quic-go/internal/...", "", []string{"github.com/quic-go/quic-go/internal/fastpath"}},
-		{"quick", "./...", "Sign/ed", []string{"./token Sign/ed"}},
+		{"quick", "./...", "Sign/Serve", []string{"./token"}},
+		{"quick", "", "Sign/a/b|Grant", []string{"./relay/auth ./token"}},
+		{"quick", "", `Test[T/]|(Sign|Serve)\/?/Grant`, []string{"./relay ./relaytools ./token"}},
 		{"quick", "./test/up", "", nil},
-		{"canaries", "", "", []string{"./test/smoke", "./test/up ^(TestUpSurvivesKills)$"}},
-		{"up", "", "", []string{"./test/up ^(TestBackup|TestMove)$"}},
-		{"up", "", "Move|Kills/to a bucket", []string{"./test/up ^(TestMove)$/to a bucket"}},
-		{"long-forms", "./test/up", "Hours", []string{"./test/up Hours"}},
+		{"canaries", "", "", []string{"./test/smoke", "./test/up without TestBackup TestMove"}},
+		{"up", "", "", []string{"./test/up without TestUpSurvivesKills"}},
+		{"up", "", "Kills", nil},
+		{"long-forms", "./test/up", "Hours", []string{"./test/up"}},
 	} {
-		calls, err := mustFind(t, tc.suite).plan(files, options{packages: list(tc.packages), run: tc.run})
+		selected, err := newSelection(files, list(tc.packages), tc.run)
+		if err != nil {
+			t.Fatal(err)
+		}
+		calls, err := mustFind(t, tc.suite).plan(files, selected)
 		var got []string
 		for _, c := range calls {
-			got = append(got, strings.TrimSpace(strings.Join(c.packages, " ")+" "+c.run))
+			got = append(got, strings.TrimSuffix(strings.Join(c.packages, " ")+" without "+strings.Join(c.skip, " "), " without "))
 		}
 		if diff := cmp.Diff(tc.want, got); diff != "" || err != nil {
 			t.Errorf("%s with PKG=%q RUN=%q (-want +got): %v\n%s", tc.suite, tc.packages, tc.run, err, diff)
@@ -186,10 +195,10 @@ func TestPlan(t *testing.T) {
 
 func TestBadRequestsAreRefused(t *testing.T) {
 	for want, err := range map[string]error{
-		`no suite "e2e"`:  runAll(list("up e2e"), options{}),
-		"name a suite":    runAll(nil, options{}),
-		"no test matches": runAll(list("up"), options{packages: list("./token")}),
-		"RUN: ":           runAll(list("up"), options{run: "("}),
+		`no suite "e2e"`:    runAll(list("up e2e"), options{}),
+		"no package ./tokn": runAll(list("quick"), options{packages: list("./token ./tokn")}),
+		"no test matches":   runAll(list("up"), options{packages: list("./token")}),
+		"RUN: ":             runAll(list("up"), options{run: "("}),
 	} {
 		if err == nil || !strings.Contains(err.Error(), want) {
 			t.Errorf("the error is %v, want one with %q", err, want)
