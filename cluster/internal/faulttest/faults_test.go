@@ -69,6 +69,7 @@ func mustPass(t *testing.T, text string) simmesh.Verdict {
 }
 
 func TestScripts(t *testing.T) {
+	testtool.SlowWithRace(t)
 	if *scriptFlag != "" {
 		mustPass(t, *scriptFlag)
 		return

@@ -93,10 +93,10 @@ func NeedRoot(t testing.TB) {
 }
 
 // Slow keeps a test out of "make test" that takes over half a second, or depends on the machine's speed. The suites run it,
-// also with the race detector.
+// also with the race detector unless it is a simulation.
 func Slow(t testing.TB) {
 	t.Helper()
-	SlowUnless(t, Race)
+	SlowUnless(t, Race && !simulated)
 }
 
 // SlowUnless keeps all cases of a table but the samples out of "make test" and the race detector's suites.
@@ -127,10 +127,14 @@ func SlowWithRace(t testing.TB) {
 	}
 }
 
+// simulated is set in the packages that call [TuneForSimulation]. The race detector makes their tests ten times slower.
+var simulated bool
+
 // TuneForSimulation is for the TestMain of a package whose tests run in simulated time. They make much garbage on a
 // small heap, and spend half of their CPU time waking other processors. So "make test" and the suites, which keep all
 // processors busy with packages, give them one; the race detector and "make long" run them on all.
 func TuneForSimulation() {
+	simulated = true
 	debug.SetGCPercent(400)
 	if !Long && !Race {
 		runtime.GOMAXPROCS(1)
