@@ -7,6 +7,7 @@ import (
 	"time"
 
 	"github.com/moqmesh/moqmesh/cluster/peers"
+	"github.com/moqmesh/moqmesh/internal/test/testtool"
 )
 
 // fewBroadcasts is the number below which an object for each broadcast cannot be told from the state of idle sessions.
@@ -15,9 +16,13 @@ const fewBroadcasts = 10
 // census counts heap objects by type. Unlike the size of the heap, it is not disturbed by runs in other bubbles.
 type census map[reflect.Type]int
 
+// walksHeap reports whether this run counts objects. The walk reads without locks while all goroutines are blocked. The race
+// detector cannot see that it ends before they wake, and reports their next writes.
+func (j *judge) walksHeap() bool { return len(j.paths) >= fewBroadcasts && !testtool.Race }
+
 // checkHeap demands that relays keep nothing for each broadcast that has ended.
 func (j *judge) checkHeap() {
-	if len(j.paths) < fewBroadcasts {
+	if !j.walksHeap() {
 		return
 	}
 	const longestMemory = 10 * time.Minute // a route that was too slow several times is remembered for minutes
@@ -40,7 +45,7 @@ func (j *judge) checkHeap() {
 
 // countObjects counts the objects of moqmesh and quic-go that the relays' origins and sessions point to.
 func (j *judge) countObjects() census {
-	if len(j.paths) < fewBroadcasts {
+	if !j.walksHeap() {
 		return nil
 	}
 	synctest.Wait()

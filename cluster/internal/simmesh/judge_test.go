@@ -118,6 +118,9 @@ func TestChecksCanFail(t *testing.T) {
 		{LeakedGoroutine, "set quick=1", func(*judge) { go blockForever() }},
 	} {
 		t.Run(string(tt.check), func(t *testing.T) {
+			if tt.check == LeakedHeap && testtool.Race {
+				testtool.NotApplicable(t, "the heap is not walked under the race detector")
+			}
 			opts := Options{Until: tt.check}
 			if tt.tamper != nil {
 				opts.tamper = func(j *judge) { j.schedule(6*time.Second, func() { tt.tamper(j) }) }
