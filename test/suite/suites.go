@@ -123,7 +123,14 @@ var suites = []suite{
 			test/e2e/transcode*`),
 	},
 	{
-		name: "browsers", about: "the player, the publisher and the pages in Chromium and Firefox; the manual's examples",
+		name: "player", about: "the player in Chromium and Firefox",
+		tier: behind, area: "`web`",
+		mode: processes, needs: list("ffmpeg chromium firefox system"), builds: programs,
+		tests: list(`test/e2e/player* test/e2e/broadcasters* test/e2e/captions* test/e2e/element* test/e2e/film* test/e2e/firefox*
+			test/e2e/mediachrome* test/e2e/rewind*`),
+	},
+	{
+		name: "browsers", about: "the pages, the publisher and the library in browsers; the demo and the manual's examples",
 		tier: behind, area: "`web`, `control/web`, `docs`",
 		mode: processes, tests: list("test/e2e"), needs: list("ffmpeg chromium firefox system"), builds: programs,
 	},
