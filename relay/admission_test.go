@@ -255,9 +255,11 @@ func TestHandshakesOfAFullRelay(t *testing.T) {
 		_, err := tryDial(t, n.url("moqt", "/"), as(lite.RoleSubscriber))
 		return err != nil && n.refused("limit_handshakes") > before
 	})
-	if got := n.sessions.State().Retries; got == 0 {
-		t.Error("nobody had to prove an address")
-	}
+	// Only a client that comes within half a second of the last handshake has to prove its address, so it can take several.
+	eventually(t, "a client has to prove its address", func() bool {
+		_, _ = tryDial(t, n.url("moqt", "/"), as(lite.RoleSubscriber)) // it may get in or not
+		return n.sessions.State().Retries > 0
+	})
 	n.verdict(t, false)
 	dial(t, n.url("moqt", "/"), as(lite.RolePublisher))
 }
