@@ -33,7 +33,8 @@ func (q *pathQueue) add(path string) {
 func (q *pathQueue) takeBatch() []string {
 	n := min(len(q.order), pathBatch)
 	batch := q.order[:n]
-	if q.order = q.order[n:]; q.empty() {
+	q.order = q.order[n:]
+	if q.empty() {
 		q.order = nil
 	}
 	for _, path := range batch {

@@ -277,7 +277,8 @@ func TestTimingOfProbesDoesNotMatter(t *testing.T) {
 			for i := range int(drainTime / tick) {
 				since := time.Duration(i+1) * tick
 				s := lagging(10, Flow{Rate: flowRate, Delay: time.Second + since}, received)
-				if s.WireTime = since - counted; isLate(i) {
+				s.WireTime = since - counted
+				if isLate(i) {
 					s.WireTime -= probeEvery
 				}
 				counted += s.WireTime
