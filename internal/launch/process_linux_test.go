@@ -35,7 +35,7 @@ func TestStopKillsAfterGrace(t *testing.T) {
 func TestChildDiesWithParent(t *testing.T) {
 	if os.Getenv("LAUNCH_TEST_PARENT") != "" {
 		// Linux can send the signal once for each thread of the parent.
-	cmd := exec.Command("sh", "-c", `trap 'trap "" TERM; echo bye; exit' TERM; echo; for i in $(seq 1200); do sleep 0.05; done`)
+		cmd := exec.Command("sh", "-c", `trap 'trap "" TERM; echo bye; exit' TERM; echo; for i in $(seq 1200); do sleep 0.05; done`)
 		cmd.Stdout = os.Stdout
 		child, err := Start("child", cmd)
 		if err == nil {
