@@ -3,7 +3,6 @@ package bench
 import (
 	"context"
 	"crypto/tls"
-	"runtime"
 	"strings"
 	"testing"
 	"testing/synctest"
@@ -11,6 +10,7 @@ import (
 
 	"github.com/quic-go/quic-go"
 
+	"github.com/moqmesh/moqmesh/internal/test/testheap"
 	"github.com/moqmesh/moqmesh/internal/test/testtool"
 	"github.com/moqmesh/moqmesh/moq/transport"
 )
@@ -53,9 +53,7 @@ func TestIdleSessionsCostLittle(t *testing.T) {
 	const sessions, bound = 100, 400 << 10
 	addr := serve(t)
 	heap := func() uint64 {
-		var m runtime.MemStats
-		runtime.GC()
-		runtime.ReadMemStats(&m)
+		m := testheap.Retained()
 		return m.HeapAlloc + m.StackInuse
 	}
 	before := heap()

@@ -4,12 +4,12 @@ import (
 	"context"
 	"fmt"
 	"math"
-	"runtime"
 	"sync"
 	"testing"
 	"time"
 
 	"github.com/moqmesh/moqmesh/cluster/internal/simmesh"
+	"github.com/moqmesh/moqmesh/internal/test/testheap"
 	"github.com/moqmesh/moqmesh/internal/test/testtool"
 	"github.com/moqmesh/moqmesh/moq"
 	"github.com/moqmesh/moqmesh/moq/wire/lite"
@@ -117,11 +117,7 @@ func heapAfter(prefix string, count int, show func(path string), clients ...*moq
 		wait(10 * time.Second)
 	}
 	wait(2 * time.Minute)
-	runtime.GC()
-	runtime.GC() // sync.Pool keeps its items for one more cycle
-	var stats runtime.MemStats
-	runtime.ReadMemStats(&stats)
-	return int(stats.HeapAlloc)
+	return int(testheap.Retained().HeapAlloc)
 }
 
 func watchUntilEnd(ctx context.Context, publisher, viewer *moq.Origin, path string, end func(context.Context, watched)) (err error) {

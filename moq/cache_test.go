@@ -4,10 +4,11 @@ import (
 	"bytes"
 	"errors"
 	"fmt"
-	"runtime"
 	"slices"
 	"testing"
 	"time"
+
+	"github.com/moqmesh/moqmesh/internal/test/testheap"
 )
 
 func TestCacheDropsTheLeastRecent(t *testing.T) {
@@ -121,12 +122,7 @@ func TestCacheAgesFromTheFirstAdvance(t *testing.T) {
 func TestChurnLeavesNothing(t *testing.T) {
 	b, w := newTestTrack(t, 5*time.Second)
 	s := subscribe(t, b, SubscribeOptions{MaxAge: time.Second})
-	heap := func() uint64 {
-		runtime.GC()
-		var m runtime.MemStats
-		runtime.ReadMemStats(&m)
-		return m.HeapAlloc
-	}
+	heap := func() uint64 { return testheap.Retained().HeapAlloc }
 	run := func(from, to uint64) {
 		for n := from; n < to; n++ {
 			one(t, w, n, n*100)

@@ -6,6 +6,7 @@ import (
 	"testing"
 	"time"
 
+	"github.com/moqmesh/moqmesh/internal/test/testheap"
 	"github.com/moqmesh/moqmesh/internal/test/testtool"
 	"github.com/moqmesh/moqmesh/moq"
 )
@@ -17,11 +18,7 @@ type footprint struct {
 }
 
 func measure() footprint {
-	runtime.GC()
-	runtime.GC() // pools give up what they hold at the second
-	var m runtime.MemStats
-	runtime.ReadMemStats(&m)
-	return footprint{m.HeapAlloc, runtime.NumGoroutine()}
+	return footprint{testheap.Retained().HeapAlloc, runtime.NumGoroutine()}
 }
 
 // 200,000 groups through a relay leave no more behind than the first few

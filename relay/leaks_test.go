@@ -9,6 +9,7 @@ import (
 	"sync"
 	"testing"
 
+	"github.com/moqmesh/moqmesh/internal/test/testheap"
 	"github.com/moqmesh/moqmesh/internal/test/testtool"
 	"github.com/moqmesh/moqmesh/moq"
 	"github.com/moqmesh/moqmesh/moq/client"
@@ -24,9 +25,7 @@ type held struct {
 
 func holding(t *testing.T) held {
 	t.Helper()
-	runtime.GC()
-	var m runtime.MemStats
-	runtime.ReadMemStats(&m)
+	m := testheap.Retained()
 	fds, err := os.ReadDir("/proc/self/fd")
 	if err != nil {
 		testtool.Missing(t, "/proc", "run this test on Linux")

@@ -5,6 +5,8 @@ import (
 	"runtime"
 	"testing"
 	"time"
+
+	"github.com/moqmesh/moqmesh/internal/test/testheap"
 )
 
 const (
@@ -31,20 +33,12 @@ func benchRoute(n, p int, cost uint64) Route {
 	return Route{Hops: []uint64{1<<40 + uint64(n%1000), 5000 + uint64(n%5), 1000 + uint64(p)}, Warm: cost, Cold: cost}
 }
 
-func heapBytes(b *testing.B) uint64 {
-	b.Helper()
-	runtime.GC()
-	var m runtime.MemStats
-	runtime.ReadMemStats(&m)
-	return m.HeapAlloc
-}
-
 // BenchmarkMemory measures the memory of a route, including its share of the name.
 func BenchmarkMemory(b *testing.B) {
 	for b.Loop() {
-		before := heapBytes(b)
+		before := testheap.Retained().HeapAlloc
 		t, _ := benchTable(benchNames, benchPeers)
-		b.ReportMetric(float64(heapBytes(b)-before)/(benchNames*benchPeers), "B/route")
+		b.ReportMetric(float64(testheap.Retained().HeapAlloc-before)/(benchNames*benchPeers), "B/route")
 		runtime.KeepAlive(t)
 	}
 }

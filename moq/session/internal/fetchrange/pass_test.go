@@ -3,13 +3,13 @@ package fetchrange
 import (
 	"context"
 	"errors"
-	"runtime"
 	"slices"
 	"sync/atomic"
 	"testing"
 	"testing/synctest"
 	"time"
 
+	"github.com/moqmesh/moqmesh/internal/test/testheap"
 	"github.com/moqmesh/moqmesh/moq"
 	"github.com/moqmesh/moqmesh/moq/session/internal/ingress"
 )
@@ -160,12 +160,7 @@ func TestQueuesOfASessionAreBounded(t *testing.T) {
 	})
 }
 
-func heapBytes() int64 {
-	var m runtime.MemStats
-	runtime.GC()
-	runtime.ReadMemStats(&m)
-	return int64(m.HeapAlloc)
-}
+func heapBytes() int64 { return int64(testheap.Retained().HeapAlloc) }
 
 // A group that is being collected for the cache does not count there yet.
 func TestStalledViewersDoNotPinAGroupEach(t *testing.T) {
