@@ -25,7 +25,8 @@ func Root(elem ...string) string { return filepath.Join(append([]string{root}, e
 // Generated reports whether a folder, named from the repository's root, is hidden or has what was installed or built.
 func Generated(folder string) bool {
 	name := filepath.Base(folder)
-	return name[0] == '.' || name == "node_modules" || name == "target" || name == "__pycache__" || folder == "bin" || folder == "dist"
+	return name[0] == '.' || name == "node_modules" || name == "__pycache__" ||
+		folder == "bin" || folder == "dist" || folder == "interop/moqtail/target"
 }
 
 // DependOn names files and folders of the repository that another process reads for the test, or was built from; "." is all

@@ -50,3 +50,14 @@ func TestDependOn(t *testing.T) {
 		}
 	}
 }
+
+func TestGenerated(t *testing.T) {
+	for folder, want := range map[string]bool{
+		".quic": true, "bin": true, "test/js/node_modules": true, "interop/moqtail/target": true,
+		"internal/target": false, "internal/bin": false, "interop": false,
+	} {
+		if got := Generated(folder); got != want {
+			t.Errorf("Generated(%q) = %t, want %t", folder, got, want)
+		}
+	}
+}
