@@ -3,7 +3,7 @@
 //	suite [-pkg PATTERNS] [-run REGEXP] [-count N] [-v] NAME...
 //
 // NAME is a suite or a tier; without one, it lists them. It prints the output of failed tests, what was skipped, and after
-// several suites a table of results and times. It exits with status 1 if a test failed or none ran.
+// several suites a table of results and times. It exits with status 1 if a test failed or none passed.
 package main
 
 import (
@@ -57,7 +57,11 @@ func runAll(names []string, o options) error {
 	if err != nil {
 		return err
 	}
+	if err := selected.checkReach(chosen, files); err != nil {
+		return err
+	}
 	var rows, failed []string
+	var passed tally
 	for _, s := range chosen {
 		calls, err := s.plan(files, selected)
 		if err != nil {
@@ -70,20 +74,23 @@ func runAll(names []string, o options) error {
 			fmt.Printf("\n== %s\n", s.name)
 		}
 		result := "ok"
-		took, err := s.run(calls, o)
+		done, err := s.run(calls, o)
+		passed = tally{passed.all + done.passed.all, passed.subtests + done.passed.subtests}
 		if err != nil {
 			result, failed = "FAILED: "+err.Error(), append(failed, s.name+": "+err.Error())
-		} else if took > suiteLimit && s.tier != long {
+		} else if done.took > suiteLimit && s.tier != long {
 			result = "ok, but split it if it takes this long with warm caches"
 		}
-		rows = append(rows, fmt.Sprintf("%-14s %5.0f s  %s", s.name, took.Seconds(), result))
-	}
-	if len(rows) == 0 {
-		return errors.New(`no test matches: check RUN and PKG. "make suites" and "make long" look in all their suites`)
+		rows = append(rows, fmt.Sprintf("%-14s %5.0f s  %s", s.name, done.took.Seconds(), result))
 	}
 	fmt.Printf("\n%s\n", strings.Join(rows, "\n"))
-	if len(failed) > 0 {
+	switch {
+	case len(failed) > 0:
 		return errors.New(strings.Join(failed, "; "))
+	case passed.all == 0:
+		return errors.New("every test was skipped")
+	case selected.subtests && passed.subtests == 0:
+		return errors.New("RUN names subtests, but none ran")
 	}
 	return nil
 }

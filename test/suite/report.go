@@ -28,6 +28,9 @@ func (id testID) String() string {
 	return strings.TrimSpace(strings.TrimPrefix(id.pkg, "github.com/moqmesh/moqmesh/") + " " + id.name)
 }
 
+// tally counts tests.
+type tally struct{ all, subtests int }
+
 // report sums up one run. Subtests count as tests.
 type report struct {
 	out     io.Writer
@@ -37,7 +40,7 @@ type report struct {
 	output  map[testID][]string // of tests that have not ended
 	seconds map[testID]float64  // of tests that have passed, without subtests and results from Go's cache
 	cached  int                 // packages whose results came from that cache
-	passed  int
+	passed  tally
 	failed  []testID
 	reasons map[testID][]string // of failed tests, see lastMessages
 	skipped map[string]int      // by the line that the summary has for them
@@ -72,6 +75,12 @@ func (r *report) handle(e event) {
 	switch e.Action {
 	case "build-output":
 		fmt.Fprint(r.out, e.Output)
+	case "run", "cont":
+		r.output[id] = append(r.output[id], "") // so that a test is named even if it exits without a word
+	case "pause":
+		if strings.Join(r.output[id], "") == "" {
+			delete(r.output, id)
+		}
 	case "output":
 		if !strings.HasPrefix(e.Output, "=== ") {
 			r.output[id] = append(r.output[id], e.Output)
@@ -101,7 +110,10 @@ func (r *report) endTest(id testID, result string) {
 	}
 	switch result {
 	case "pass":
-		r.passed++
+		r.passed.all++
+		if strings.Contains(id.name, "/") {
+			r.passed.subtests++
+		}
 	case "fail":
 		r.failed, r.reasons[id] = append(r.failed, id), lastMessages(r.output[id])
 	}
@@ -111,6 +123,9 @@ func (r *report) endTest(id testID, result string) {
 }
 
 func (r *report) endPackage(id testID, e event) {
+	if e.Action == "pass" && !slices.Contains(r.output[id], "PASS\n") { // "go test" goes by the exit status alone
+		e.Action, r.output[id] = "fail", []string{id.String() + ": TestMain has ended without running the tests\n"}
+	}
 	switch e.Action {
 	case "pass":
 		if slices.ContainsFunc(r.output[id], func(line string) bool { return strings.HasSuffix(line, "\t(cached)\n") }) {
@@ -124,6 +139,7 @@ func (r *report) endPackage(id testID, e event) {
 		for _, test := range slices.SortedFunc(maps.Keys(r.output), func(a, b testID) int { return strings.Compare(a.name, b.name) }) {
 			if test.pkg == id.pkg && test != id {
 				r.endTest(test, "fail")
+				r.reasons[test] = append(r.reasons[test], "    it had not ended when its process exited\n")
 			}
 		}
 		if !slices.ContainsFunc(r.failed, func(test testID) bool { return test.pkg == id.pkg }) {
@@ -153,7 +169,7 @@ func skipReason(output []string) (reason string, accepted bool) {
 		if m == nil {
 			continue
 		}
-		if reason = m[1]; reason == testtool.SlowMessage {
+		if reason = cmp.Or(m[1], reason); reason == testtool.SlowMessage {
 			return "slow: make suites", true
 		}
 		if reason == testtool.SlowWithRaceMessage {
@@ -201,11 +217,11 @@ func (r *report) summarize() error {
 		fmt.Fprintln(r.out, "FAILED", id)
 		fmt.Fprint(r.out, strings.Join(r.reasons[id], ""))
 	}
-	fmt.Fprintf(r.out, "%d passed, %d failed, %d skipped\n", r.passed, len(r.failed), skipped)
+	fmt.Fprintf(r.out, "%d passed, %d failed, %d skipped\n", r.passed.all, len(r.failed), skipped)
 	switch {
 	case len(r.failed) > 0:
 		return fmt.Errorf("%d failed, the first is %s", len(r.failed), r.failed[0])
-	case r.passed+skipped == 0:
+	case r.passed.all+skipped == 0:
 		return errors.New("no test ran")
 	}
 	return nil

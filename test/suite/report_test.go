@@ -23,8 +23,10 @@ func TestReport(t *testing.T) {
 		"bad":     `t.Error("want 2")`,
 		"crash":   `go func() { panic("boom") }(); select {}`,
 		"broken":  `nonsense()`,
+		"silent":  `os.Exit(1)`,
+		"idle":    `t.Error("unseen") }; func TestMain(*testing.M) {`,
 	} {
-		files[name+"/a_test.go"] = &fstest.MapFile{Data: []byte("package a\nimport \"testing\"\nfunc TestA(t *testing.T) { " + body + " }\n")}
+		files[name+"/a_test.go"] = &fstest.MapFile{Data: []byte("package a\nimport (\"os\"; \"testing\")\nfunc TestA(t *testing.T) { " + body + " }\nvar _ = os.Exit\n")}
 	}
 	if err := os.CopyFS(dir, files); err != nil {
 		t.Fatal(err)
@@ -39,7 +41,7 @@ func TestReport(t *testing.T) {
 		return string(out)
 	}
 	events := map[string]string{}
-	for _, name := range []string{"good", "missing", "needed", "hole", "bad", "crash", "broken"} {
+	for _, name := range []string{"good", "missing", "needed", "hole", "bad", "crash", "broken", "silent", "idle"} {
 		events[name] = goTest("-count=1", "./"+name)
 	}
 	goTest("./good") // fills the cache
@@ -58,6 +60,8 @@ func TestReport(t *testing.T) {
 		{"good bad", false, false, []string{"FAILED m/bad TestA\n    a_test.go:3: want 2\n1 passed, 1 failed, 0 skipped"}},
 		{"crash", false, false, []string{"panic: boom", "FAILED m/crash TestA"}},
 		{"good broken", false, false, []string{"undefined: nonsense", "FAILED m/broken\n"}},
+		{"silent", false, false, []string{"FAILED m/silent TestA\n    it had not ended"}},
+		{"good idle", false, false, []string{"TestMain has ended without running the tests", "FAILED m/idle\n"}},
 		{"", false, false, []string{"0 passed"}},
 		{"again", false, true, []string{"cached    1  packages\n1 passed, 0 failed"}},
 	} {

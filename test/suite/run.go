@@ -1,6 +1,7 @@
 package main
 
 import (
+	"cmp"
 	"errors"
 	"fmt"
 	"os"
@@ -12,18 +13,24 @@ import (
 	"github.com/moqmesh/moqmesh/internal/test/testtool"
 )
 
-// run prepares the suite and makes its calls. The time that it returns leaves out the preparation.
-func (s suite) run(calls []call, o options) (time.Duration, error) {
+// outcome is what a run of a suite has done.
+type outcome struct {
+	passed tally
+	took   time.Duration // without the preparation
+}
+
+// run prepares the suite and makes its calls.
+func (s suite) run(calls []call, o options) (outcome, error) {
 	// A suite installs what it needs, and so has no excuse for skipping a test. The quick tests also run on other systems.
 	strict := testtool.Strict() || s.mode != cached && os.Getenv("MOQMESH_STRICT") != "0"
 	if strict && len(s.needs) > 0 {
 		if err := prepare(testtool.Root(".ci/install"), s.needs); err != nil {
-			return 0, err
+			return outcome{}, err
 		}
 	}
 	if len(s.builds) > 0 {
 		if err := prepare("make", append([]string{"--no-print-directory"}, s.builds...)); err != nil {
-			return 0, err
+			return outcome{}, err
 		}
 	}
 	began := time.Now()
@@ -36,10 +43,7 @@ func (s suite) run(calls []call, o options) (time.Duration, error) {
 		}
 		errs = errors.Join(errs, r.follow(cmd))
 	}
-	if err := r.summarize(); err != nil {
-		return time.Since(began), err
-	}
-	return time.Since(began), errs
+	return outcome{r.passed, time.Since(began)}, cmp.Or(r.summarize(), errs)
 }
 
 func prepare(program string, args []string) error {

@@ -16,6 +16,7 @@ const module = "github.com/moqmesh/moqmesh/"
 type selection struct {
 	packages []string         // patterns, relative to the root and without "./"
 	tests    []*regexp.Regexp // a test has to match one
+	subtests bool             // the pattern of tests also names subtests
 }
 
 // newSelection reads the patterns of packages and tests that "go test" would take. A pattern that names no package is an error.
@@ -27,7 +28,9 @@ func newSelection(files []goFile, packages []string, run string) (s selection, e
 		}
 		s.packages = append(s.packages, pattern)
 	}
-	for _, top := range topLevels(run) {
+	tops := topLevels(run)
+	s.subtests = strings.Join(tops, "|") != run
+	for _, top := range tops {
 		re, err := regexp.Compile(top)
 		if err != nil {
 			return s, fmt.Errorf("RUN: %w", err)
@@ -65,6 +68,40 @@ func topLevels(run string) (tops []string) {
 		tops = append(tops, run[start:])
 	}
 	return tops
+}
+
+// checkReach returns an error if a pattern of packages or tests selects nothing in the chosen suites. It names the suites that would do.
+func (s selection) checkReach(chosen []suite, files []goFile) error {
+	check := func(what string, part selection) error {
+		reaches := func(candidate suite) bool {
+			calls, err := candidate.plan(files, part)
+			return len(calls) > 0 || err != nil // the run then reports the error
+		}
+		if slices.ContainsFunc(chosen, reaches) {
+			return nil
+		}
+		var others []string
+		for _, other := range suites {
+			if reaches(other) {
+				others = append(others, other.name)
+			}
+		}
+		if len(others) == 0 {
+			return fmt.Errorf("no test matches %s", what)
+		}
+		return fmt.Errorf(`no test matches %s here; "make suite S=NAME" finds some in %s`, what, strings.Join(others, ", "))
+	}
+	for _, test := range s.tests {
+		if err := check("RUN="+test.String(), selection{packages: s.packages, tests: []*regexp.Regexp{test}}); err != nil {
+			return err
+		}
+	}
+	for _, pattern := range s.packages {
+		if err := check("PKG="+pattern, selection{packages: []string{pattern}}); err != nil {
+			return err
+		}
+	}
+	return nil
 }
 
 func namesFolder(pattern, folder string) bool {

@@ -193,12 +193,24 @@ func TestPlan(t *testing.T) {
 	}
 }
 
+func TestRunsThatProveNothingFail(t *testing.T) {
+	testtool.Slow(t)
+	t.Chdir(testtool.Root())
+	for run, want := range map[string]string{"TestDependOn": "every test was skipped", "TestGenerated/typo": "RUN names subtests, but none ran"} {
+		if err := runAll(list("quick"), options{packages: list("./internal/test/testtool"), run: run}); fmt.Sprint(err) != want {
+			t.Errorf("with RUN=%s the error is %v, want %q", run, err, want)
+		}
+	}
+}
+
 func TestBadRequestsAreRefused(t *testing.T) {
 	for want, err := range map[string]error{
-		`no suite "e2e"`:    runAll(list("up e2e"), options{}),
-		"no package ./tokn": runAll(list("quick"), options{packages: list("./token ./tokn")}),
-		"no test matches":   runAll(list("up"), options{packages: list("./token")}),
-		"RUN: ":             runAll(list("up"), options{run: "("}),
+		`no suite "e2e"`:       runAll(list("up e2e"), options{}),
+		"no package ./tokn":    runAll(list("quick"), options{packages: list("./token ./tokn")}),
+		"PKG=token here":       runAll(list("up"), options{packages: list("./test/up ./token")}),
+		"some in canaries":     runAll(list("suites"), options{packages: list("./test/smoke")}),
+		"matches RUN=TestTypo": runAll(list("quick"), options{packages: list("./token"), run: "TestPattern|TestTypo"}),
+		"RUN: ":                runAll(list("up"), options{run: "("}),
 	} {
 		if err == nil || !strings.Contains(err.Error(), want) {
 			t.Errorf("the error is %v, want one with %q", err, want)
