@@ -32,7 +32,7 @@ var (
 	programs = list("programs")
 	// unitNeeds is what the slow tests without a build tag use.
 	unitNeeds = list("ffmpeg postgres pgbouncer system")
-	// concurrent are the folders of the product that start goroutines, apart from those that race-mesh has.
+	// concurrent are the folders of the product that start goroutines, apart from those of race-mesh and race-relay.
 	concurrent = list("archive bench cmd control hls ingest internal meter transcode")
 )
 
@@ -69,9 +69,14 @@ var suites = []suite{
 		mode: inFull, tests: list("."), needs: append(list("deploy shells"), unitNeeds...),
 	},
 	{
-		name: "race-mesh", about: "the relay and the library with the race detector",
-		tier: behind, area: "goroutines in `moq`, `cluster`, `relay`",
-		mode: raced, tests: list("cluster moq relay " + additions), needs: list("cc system"),
+		name: "race-mesh", about: "the library and the mesh with the race detector",
+		tier: behind, area: "goroutines in `moq`, `cluster`",
+		mode: raced, tests: list("cluster moq " + additions), needs: list("cc system"),
+	},
+	{
+		name: "race-relay", about: "the relay with the race detector",
+		tier: behind, area: "goroutines in `moq`, `relay`",
+		mode: raced, tests: list("relay"), needs: list("cc system"),
 	},
 	{
 		name: "race", about: "all other programs with the race detector",
