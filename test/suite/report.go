@@ -28,7 +28,7 @@ func (id testID) String() string {
 	return strings.TrimSpace(strings.TrimPrefix(id.pkg, "github.com/moqmesh/moqmesh/") + " " + id.name)
 }
 
-// tally counts tests.
+// tally counts tests with their subtests, and the subtests alone.
 type tally struct{ all, subtests int }
 
 // report sums up one run. Subtests count as tests.
@@ -76,7 +76,7 @@ func (r *report) handle(e event) {
 	case "build-output":
 		fmt.Fprint(r.out, e.Output)
 	case "run", "cont":
-		r.output[id] = append(r.output[id], "") // so that a test is named even if it exits without a word
+		r.output[id] = append(r.output[id], "") // the empty line lets endPackage name a test that exits in silence
 	case "pause":
 		if strings.Join(r.output[id], "") == "" {
 			delete(r.output, id)
