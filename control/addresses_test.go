@@ -8,7 +8,7 @@ import (
 	"time"
 
 	"github.com/moqmesh/moqmesh/internal/controlapi/apitypes"
-	"github.com/moqmesh/moqmesh/internal/replay/rights"
+	"github.com/moqmesh/moqmesh/internal/rights"
 )
 
 var (

@@ -7,7 +7,7 @@ package handover
 import (
 	"time"
 
-	"github.com/moqmesh/moqmesh/internal/replay/rights"
+	"github.com/moqmesh/moqmesh/internal/rights"
 	"github.com/moqmesh/moqmesh/moq"
 	"github.com/moqmesh/moqmesh/token"
 )

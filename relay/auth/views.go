@@ -3,7 +3,7 @@ package auth
 import (
 	"sync"
 
-	"github.com/moqmesh/moqmesh/internal/replay/rights"
+	"github.com/moqmesh/moqmesh/internal/rights"
 	"github.com/moqmesh/moqmesh/token"
 )
 

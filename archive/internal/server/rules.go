@@ -9,7 +9,7 @@ import (
 	"github.com/moqmesh/moqmesh/archive/internal/recorder"
 	"github.com/moqmesh/moqmesh/archive/internal/store"
 	"github.com/moqmesh/moqmesh/internal/controlapi/apitypes"
-	"github.com/moqmesh/moqmesh/internal/replay/rights"
+	"github.com/moqmesh/moqmesh/internal/rights"
 	"github.com/moqmesh/moqmesh/internal/share"
 )
 

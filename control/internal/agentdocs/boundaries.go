@@ -9,7 +9,7 @@ import (
 	"github.com/moqmesh/moqmesh/control/internal/ownership"
 	"github.com/moqmesh/moqmesh/control/internal/store"
 	"github.com/moqmesh/moqmesh/internal/controlapi/tokenid"
-	"github.com/moqmesh/moqmesh/internal/replay/rights"
+	"github.com/moqmesh/moqmesh/internal/rights"
 	"github.com/moqmesh/moqmesh/token"
 )
 

@@ -6,7 +6,7 @@ import (
 
 	"github.com/moqmesh/moqmesh/control/internal/ownership"
 	"github.com/moqmesh/moqmesh/control/internal/store"
-	"github.com/moqmesh/moqmesh/internal/replay/rights"
+	"github.com/moqmesh/moqmesh/internal/rights"
 )
 
 // streamIndex has the positions of the streams in their list.

@@ -13,7 +13,7 @@ import (
 	"time"
 
 	"github.com/moqmesh/moqmesh/internal/controlapi/apitypes"
-	"github.com/moqmesh/moqmesh/internal/replay/rights"
+	"github.com/moqmesh/moqmesh/internal/rights"
 )
 
 // Settle is how long a change takes to reach a working relay: a second to every instance of the API, two to the agent's next

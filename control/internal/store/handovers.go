@@ -10,7 +10,7 @@ import (
 	"time"
 
 	"github.com/moqmesh/moqmesh/control/internal/ownership"
-	"github.com/moqmesh/moqmesh/internal/replay/rights"
+	"github.com/moqmesh/moqmesh/internal/rights"
 )
 
 // archiveWait is how long a handover waits for an archive that has stopped reporting, unless that has recordings of the name.

@@ -12,7 +12,7 @@ import (
 
 	"github.com/moqmesh/moqmesh/internal/cli"
 	"github.com/moqmesh/moqmesh/internal/config"
-	"github.com/moqmesh/moqmesh/internal/replay/rights"
+	"github.com/moqmesh/moqmesh/internal/rights"
 	"github.com/moqmesh/moqmesh/internal/text"
 	"github.com/moqmesh/moqmesh/token"
 )
