@@ -206,7 +206,7 @@ func TestHLSBehindNginx(t *testing.T) {
 		status            int
 		control           string
 	}{
-		{"a cached part", "GET", at(time.Hour) + cached, 200, "private, max-age=31536000, immutable"},
+		{"a cached part", "GET", at(time.Hour) + cached, 200, "private, max-age=300, immutable"},
 		{"an expired token", "GET", at(-time.Minute) + cached, 401, "no-store"},
 		{"no token", "GET", "http://" + front + "/cam.hang/" + cached, 401, "no-store"},
 		{"a preflight", "OPTIONS", "http://" + front + "/cam.hang/" + cached, 204, ""},

@@ -117,6 +117,9 @@ groups:
           or predict_linear(moqmesh_archive_disk_free_bytes[6h], 86400) < moqmesh_archive_disk_reserve_bytes
         for: 10m
         annotations: { summary: "the disk of {{ $labels.instance }} is nearly full, or will be within a day" }
+      - alert: ArchiveStopped
+        expr: moqmesh_archive_stopped > 0
+        annotations: { summary: "{{ $labels.instance }} records nothing, because its disk is full" }
       - alert: ArchiveDeletesEarly
         expr: increase(moqmesh_archive_evicted_bytes_total[10m]) > 0
         annotations: { summary: "{{ $labels.instance }} deletes recordings early, because its disk is full" }
@@ -181,6 +184,11 @@ groups:
         annotations:
           summary: "{{ or $labels.node $labels.region \"fleet\" }}: live streams should be recorded and are not"
           description: "Start an archive, or read the log of the one that runs."
+      - alert: ConditionRecordingStopped
+        expr: max without (instance) (moqmesh_control_conditions{code="recording.stopped"}) > 0
+        annotations:
+          summary: "{{ or $labels.node $labels.region \"fleet\" }}: recording has stopped because the disk is nearly full"
+          description: "Delete files or recordings, enlarge the disk, or lower retention.min_free. Recording resumes by itself."
       - alert: ConditionRelayUnreachable
         expr: max without (instance) (moqmesh_control_conditions{code="relay.unreachable"}) > 0
         annotations:

@@ -184,6 +184,8 @@ tests:
       - { series: 'moqmesh_archive_hidden_bytes{instance="fine"}', values: "0x40" }
       - { series: 'moqmesh_archive_evicted_bytes_total{instance="full"}', values: "0+5x40" }
       - { series: 'moqmesh_archive_evicted_bytes_total{instance="fine"}', values: "7x40" }
+      - { series: 'moqmesh_archive_stopped{instance="full"}', values: "0x20 1x20" }
+      - { series: 'moqmesh_archive_stopped{instance="fine"}', values: "0x40" }
       - { series: 'moqmesh_archive_disk_free_bytes{instance="full"}', values: "90x40" }
       - { series: 'moqmesh_archive_disk_reserve_bytes{instance="full"}', values: "50x40" }
       - { series: 'moqmesh_archive_disk_size_bytes{instance="full"}', values: "1000x40" }
@@ -207,6 +209,10 @@ tests:
         exp_alerts:
           - { exp_labels: { instance: full }, exp_annotations: { summary: "the disk of full is nearly full, or will be within a day" } }
           - { exp_labels: { instance: filling }, exp_annotations: { summary: "the disk of filling is nearly full, or will be within a day" } }
+      - eval_time: 15m
+        alertname: ArchiveStopped
+        exp_alerts:
+          - { exp_labels: { instance: full }, exp_annotations: { summary: "full records nothing, because its disk is full" } }
       - eval_time: 15m
         alertname: ArchiveDeletesEarly
         exp_alerts:

@@ -38,6 +38,7 @@ const (
 	DiskFilling           Code = "disk.filling"            // what the disk is for
 	DiskFull              Code = "disk.full"               // what the disk is for
 	DeletedEarly          Code = "recording.deleted_early" // none
+	RecordingStopped      Code = "recording.stopped"       // none
 	StorageUnreachable    Code = "storage.unreachable"     // which storage, such as "bucket" or "PostgreSQL"
 	PartHung              Code = "part.hung"               // the part, such as "ingest"
 	PartExiting           Code = "part.exiting"            // the part, such as "ingest"
@@ -128,6 +129,11 @@ var Kinds = []Kind{
 		Code: RecordingMissing, end: "recording.resumed", Severity: Critical,
 		Summary: "live streams should be recorded and are not",
 		Advice:  "Start an archive, or read the log of the one that runs.",
+	},
+	{
+		Code: RecordingStopped, Severity: Critical,
+		Summary: "recording has stopped because the disk is nearly full",
+		Advice:  "Delete files or recordings, enlarge the disk, or lower retention.min_free. Recording resumes by itself.",
 	},
 	{
 		Code: RelayDown, end: "relay.up", Severity: Warning, Outage: true,

@@ -19,7 +19,7 @@ type Watch struct {
 	full  bool
 }
 
-// Report takes a measurement. reserve is the free space that its caller maintains by deleting; 0 = none. The forecast is then
+// Report takes a measurement. reserve is the free space that its caller maintains; 0 = none. The forecast is then
 // about reaching the reserve, and below that about running out.
 func (w *Watch) Report(now time.Time, space Space, reserve uint64) condition.Report {
 	if space.Size == 0 { // some network and memory file systems have no size

@@ -4,6 +4,7 @@ package up
 
 import (
 	"bytes"
+	"errors"
 	"fmt"
 	"net"
 	"os"
@@ -113,7 +114,7 @@ func TestStartOnAFullDisk(t *testing.T) {
 	must(t, os.Mkdir(m.dir, 0o700))
 	must(t, syscall.Mount("tmpfs", m.dir, "tmpfs", 0, "size=48m,mode=0700"))
 	t.Cleanup(func() { _ = syscall.Unmount(m.dir, syscall.MNT_DETACH) })
-	m.writeSettings(t, "[archive]\nretention.min_free = '1MiB'\nretention.hold = '0s'\n")
+	m.writeSettings(t, "[archive]\nretention.min_free = '1MiB'\n")
 	m.start(t, append([]string{"up"}, m.ports...)...)
 	encoder := m.stream(t)
 	m.awaitClip(t, 30)
@@ -125,14 +126,19 @@ func TestStartOnAFullDisk(t *testing.T) {
 		t.Fatal("the disk is not full")
 	}
 	m.launch(t, "up")
-	testproc.Eventually(t, "the archive has made room", func() error {
+	testproc.Eventually(t, "the archive has stopped recording", func() error {
+		log := golden.Read(t, m.LogPath)
 		if !m.Running() {
-			t.Fatalf("it has exited:\n%s", golden.Read(t, m.LogPath))
+			t.Fatalf("it has exited:\n%s", log)
 		}
-		return os.WriteFile(filepath.Join(m.dir, "room"), []byte("x"), 0o600)
+		if !strings.Contains(log, "recording stopped: the disk is full") {
+			return errors.New("the log does not say so")
+		}
+		return nil
 	})
 	must(t, os.Remove(filler))
 	m.awaitHealthy(t)
+	m.awaitClip(t, 30)
 	m.stream(t)
 }
 

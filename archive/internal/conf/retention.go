@@ -13,10 +13,11 @@ import (
 type Retention struct {
 	Age          time.Duration `key:"age" help:"delete what is older; 0 = no limit"`
 	Bytes        config.Bytes  `key:"bytes" help:"delete the oldest when all recordings together are larger; 0 = no limit"`
-	MinFree      config.Amount `key:"min_free" help:"delete the oldest of the largest accounts when the disk has less free; without effect with s3.url"`
+	MinFree      config.Amount `key:"min_free" help:"stop recording while the disk has less free; without effect with s3.url"`
+	RingBuffer   bool          `key:"ring_buffer" help:"keep min_free by deleting the oldest recordings of the largest accounts, if that can free enough"`
 	AccountAge   time.Duration `key:"account_age" help:"like age, for accounts without a limit of their own; an account is the first segment of names"`
 	AccountBytes config.Bytes  `key:"account_bytes" help:"like bytes, for each account without a limit of its own"`
-	Hold         time.Duration `key:"hold" help:"running time for which a stricter limit, a jump of the clock or a downtime only hides recordings; 0 = delete at once"`
+	Hold         time.Duration `key:"hold" help:"running time for which a stricter limit, a jump of the clock or a downtime only hides earlier recordings; 0 = delete at once"`
 }
 
 var defaultRetention = Retention{MinFree: config.Amount{Percent: 5}, Hold: 24 * time.Hour}

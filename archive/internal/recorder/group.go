@@ -11,7 +11,7 @@ import (
 )
 
 const (
-	// writeWait is the wait before a failed write is repeated, as on a full disk while retention makes room.
+	// writeWait is the wait before a failed write is repeated, as on a full disk.
 	writeWait = 250 * time.Millisecond
 	// maxLookups is the widest gap whose groups are looked for in the store. An earlier copy may have stored them.
 	maxLookups = 16

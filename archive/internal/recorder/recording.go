@@ -125,6 +125,7 @@ func (r *recording) run(ctx context.Context, changed <-chan struct{}) error {
 			if err := r.defend(ctx, time.Now()); err != nil { // a late tick has the time at which it was due
 				return err
 			}
+			r.storeVersions(ctx) // the disk may have been full
 			r.advance(now)
 		case <-changed:
 			var next source
@@ -228,16 +229,10 @@ func (r *recording) applyCatalogs(ctx context.Context) {
 		return
 	}
 	defer r.reserve() // for tracks that the catalogs do not name
+	r.storeVersions(ctx)
 	kept := r.target.Catalogs()
 	for _, track := range catalogTracks {
-		news := catalogNews{track: track, doc: r.catalogs.Hang}
-		if track == media.MSFCatalog {
-			news.doc = r.catalogs.MSF
-		}
-		if err := r.versions[track].add(ctx, r.target, track, news.doc); err != nil {
-			r.warn("catalog not recorded", track, err)
-		}
-		if supersedes(news, kept) {
+		if news := r.newest(track); supersedes(news, kept) {
 			kept = news.with(kept)
 		}
 	}
@@ -269,6 +264,23 @@ func (r *recording) applyCatalogs(ctx context.Context) {
 				r.admitWhole(name)
 			}
 			r.start(ctx, name)
+		}
+	}
+}
+
+// newest returns the publisher's newest version of a catalog.
+func (r *recording) newest(track string) catalogNews {
+	if track == media.MSFCatalog {
+		return catalogNews{track: track, doc: r.catalogs.MSF}
+	}
+	return catalogNews{track: track, doc: r.catalogs.Hang}
+}
+
+// storeVersions stores the newest version of each catalog, unless it is stored.
+func (r *recording) storeVersions(ctx context.Context) {
+	for _, track := range catalogTracks {
+		if err := r.versions[track].add(ctx, r.target, track, r.newest(track).doc); err != nil {
+			r.warn("catalog not recorded", track, err)
 		}
 	}
 }

@@ -10,27 +10,30 @@ import (
 // Verdict says what becomes of a track. Hide includes Delete.
 type Verdict struct{ Hide, Delete Cut }
 
-// Decide returns a verdict for each track. It deletes what both the current and the lasting limits remove, and what a full disk
-// needs. It hides all that the current limits remove.
-func Decide(t Terms, d Disk, tracks []Track) []Verdict {
+// Decide returns a verdict for each track. It deletes what both the current and the lasting limits remove, and what a ring buffer
+// needs on a full disk. It hides all that the current limits remove. roomy says that the disk has its reserve after these deletions.
+func Decide(t Terms, d Disk, tracks []Track) (_ []Verdict, roomy bool) {
 	hidden, deleted := t.beyond(t.Current, t.Now, tracks), t.beyond(t.Lasting, t.Earliest, tracks)
+	t.cutRecent(deleted)
 	for i, c := range deleted {
 		if c.Bytes > hidden[i].Bytes {
 			c.set(hidden[i])
 		}
 	}
-	makeRoom(deleted, d, t.Reserve(d))
+	if t.Current.RingBuffer {
+		makeRoom(deleted, d, t.Reserve(d))
+	}
 	for i, c := range hidden {
 		if c.Bytes < deleted[i].Bytes {
 			c.set(deleted[i])
 		}
 	}
-	makeRoom(hidden, d, t.Current.MinFree)
+	makeRoom(hidden, d, t.Current.reclaimed())
 	verdicts := make([]Verdict, len(tracks))
 	for i := range verdicts {
 		verdicts[i] = Verdict{hidden[i].Cut, deleted[i].Cut}
 	}
-	return verdicts
+	return verdicts, lacking(deleted, d, t.Reserve(d)) <= 0
 }
 
 // beyond cuts each track to the limits of age and size.
@@ -95,14 +98,28 @@ func shrinkTo(tracks []*cursor, rule Rule, limit int64) {
 	shrink(tracks, rule, excess)
 }
 
-// makeRoom cuts until the disk would have reserve bytes free. It levels the largest accounts, and spares those below that level.
-func makeRoom(all []*cursor, d Disk, reserve int64) {
-	needed, sizes := reserve-d.Free, make(map[string]int64)
+// lacking returns how many bytes the disk would be short of a reserve without the cuts.
+func lacking(all []*cursor, d Disk, reserve int64) int64 {
+	if d.Size == 0 {
+		return 0
+	}
+	needed := reserve - d.Free
 	for _, c := range all {
 		needed -= c.Bytes
+	}
+	return needed
+}
+
+// makeRoom cuts until the disk would have reserve bytes free. It levels the largest accounts, and spares those below that level.
+// If all recordings together are too small for that, it cuts nothing.
+func makeRoom(all []*cursor, d Disk, reserve int64) {
+	needed, sizes := lacking(all, d, reserve), make(map[string]int64)
+	var stored int64
+	for _, c := range all {
+		stored += c.track.Bytes - c.Bytes
 		sizes[c.track.Account] += c.track.Bytes - c.Bytes
 	}
-	if d.Size == 0 || needed <= 0 {
+	if needed <= 0 || needed > stored {
 		return
 	}
 	largest := slices.SortedFunc(maps.Keys(sizes), func(a, b string) int { return cmp.Or(cmp.Compare(sizes[b], sizes[a]), cmp.Compare(a, b)) })

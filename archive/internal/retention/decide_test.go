@@ -24,7 +24,7 @@ func keeping(bytes int64) Terms {
 
 func TestOnlyIndexesAtTheLimitAreRead(t *testing.T) {
 	read := make(map[int]bool)
-	got := Decide(keeping(100), Disk{}, []Track{trackOf(1000, 0, read), trackOf(1000, 0, read)})
+	got, _ := Decide(keeping(100), Disk{}, []Track{trackOf(1000, 0, read), trackOf(1000, 0, read)})
 	if got[0].Delete.Bytes != 19_950 || got[1].Delete.Bytes != 19_950 || len(read) != 1 {
 		t.Errorf("%+v, after reading %d indexes", got, len(read))
 	}
@@ -33,7 +33,7 @@ func TestOnlyIndexesAtTheLimitAreRead(t *testing.T) {
 func TestMissingIndexCostsNoNewerChunk(t *testing.T) {
 	old := trackOf(2, 0, nil)
 	old.Chunks = func(int) []Chunk { return nil }
-	if got := Decide(keeping(50), Disk{}, []Track{old, trackOf(2, 100, map[int]bool{})}); got[0].Delete.Bytes != 20 || got[1].Hide.Bytes != 0 {
+	if got, _ := Decide(keeping(50), Disk{}, []Track{old, trackOf(2, 100, map[int]bool{})}); got[0].Delete.Bytes != 20 || got[1].Hide.Bytes != 0 {
 		t.Errorf("%+v", got)
 	}
 }

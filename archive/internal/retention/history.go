@@ -35,15 +35,16 @@ func Unknown() History {
 	return h
 }
 
-// Observe notes the time of day and the policy, after the archive has run for elapsed since the last call.
+// Observe notes the time of day and the policy, after the archive has run for elapsed since the last call. The terms are valid
+// until the next call.
 func (h *History) Observe(now int64, elapsed time.Duration, p Policy) Terms {
 	h.Uptime += elapsed
 	o := observer{uptime: h.Uptime, hold: p.Hold}
-	t := Terms{Current: p, Now: now, Earliest: now, Latest: now}
+	t := Terms{Current: p, Now: now, Earliest: now, Latest: now, history: h}
 	t.Lasting.Accounts = h.observeAccounts(&o, p)
 	t.Lasting.Account = o.limits(&h.Account, p.Account)
 	t.Lasting.Limits = o.limits(&h.All, p.Limits)
-	t.Lasting.MinFree = -o.limit(&h.MinFree, -p.MinFree)
+	t.Lasting.MinFree = -o.limit(&h.MinFree, -p.reclaimed())
 
 	offset, tolerance := (now-h.Uptime.Milliseconds())/1000, int64(ClockTolerance.Seconds())
 	if forward := offset + o.highest(&h.Behind, -offset); forward > tolerance {

@@ -2,7 +2,7 @@
 // and its inventory, and carries out the result.
 //
 // A [Policy] hides at once what is beyond its limits. Only a lasting limit deletes: the most lenient value that a [History] has
-// seen during the hold. The clock is treated likewise. [Decide] starts from all that is stored each time, so what a mistake has
+// seen during the hold, or since a track began if that is later. The clock is treated likewise. [Decide] starts from all that is stored each time, so what a mistake has
 // hidden comes back when the mistake is corrected.
 //
 // Dates are in milliseconds since 1970.
@@ -37,6 +37,8 @@ type Policy struct {
 	Accounts map[string]Limits
 	// MinFree is the space to leave on the disk, in bytes.
 	MinFree int64
+	// RingBuffer allows deleting recordings to keep MinFree. Without it, recording stops instead.
+	RingBuffer bool
 	// Hold is the running time for which a stricter limit or a jump of the clock only hides.
 	Hold time.Duration
 }
@@ -48,6 +50,14 @@ func (p Policy) of(account string) Limits {
 	return p.Account
 }
 
+// reclaimed is the free space that may be kept by deleting.
+func (p Policy) reclaimed() int64 {
+	if p.RingBuffer {
+		return p.MinFree
+	}
+	return 0
+}
+
 // Terms are the limits and the clock of one decision.
 type Terms struct {
 	Current, Lasting Policy
@@ -55,6 +65,9 @@ type Terms struct {
 	Now, Earliest, Latest int64
 	// Wait is the running time until the next held change takes effect; 0 = none is held.
 	Wait time.Duration
+
+	// history is that from which the terms were made; nil = no limit has changed.
+	history *History
 }
 
 // Disk is the space of the file system, in bytes. The zero value says that deleting frees none of it.
@@ -63,7 +76,11 @@ type Disk struct{ Free, Size int64 }
 // fullPercent of free space is where a disk is full, however recently MinFree was raised.
 const fullPercent = 1
 
-// Reserve is the free space below which the disk is full, and recordings are deleted without a hold.
+// Reserve is the free space below which the disk is full. A ring buffer then deletes without a hold, and any other archive stops
+// recording.
 func (t Terms) Reserve(d Disk) int64 {
+	if !t.Current.RingBuffer {
+		return t.Current.MinFree
+	}
 	return max(t.Lasting.MinFree, min(t.Current.MinFree, d.Size/100*fullPercent))
 }

@@ -35,9 +35,9 @@ func (c *healthCheck) report(now time.Time) condition.Report {
 	figures := storageFigures{
 		reserve: uint64(store.Counters.Reserve.Load()), evicted: store.Counters.EvictedBytes.Load(),
 		uploads: store.Counters.Uploads.Load(), uploadErrors: store.Counters.UploadErrors.Load(), backlog: store.Backlog(),
-		twinsUnreadable: store.TwinsUnreadable(),
+		twinsUnreadable: store.TwinsUnreadable(), stopped: store.Stopped(),
 	}
-	if c.server.settings.Load().S3.URL != "" { // nothing is deleted to make room then
+	if c.server.settings.Load().S3.URL != "" { // no reserve is kept then
 		figures.reserve = 0
 	}
 	if free, size, err := store.Space(); err == nil {
@@ -49,7 +49,8 @@ func (c *healthCheck) report(now time.Time) condition.Report {
 // storageFigures are those of the store at one moment. The counters run from the start of the archive.
 type storageFigures struct {
 	space                 diskspace.Space // zero = unknown
-	reserve               uint64          // bytes that are kept free by deleting
+	reserve               uint64          // bytes that are kept free
+	stopped               bool            // recording has stopped for that
 	evicted               uint64          // bytes that were deleted for that
 	uploads, uploadErrors uint64
 	backlog               int           // files that wait for the bucket
@@ -73,6 +74,10 @@ func (w *storageWatch) report(now time.Time, f storageFigures) condition.Report 
 		}
 		detail := fmt.Sprintf("%.1f MB since the archive was started", float64(f.evicted)/1e6)
 		report.Conditions = append(report.Conditions, condition.New(condition.DeletedEarly, "", detail))
+	}
+	if f.stopped {
+		detail := fmt.Sprintf("%.1f GB are free, and retention.min_free keeps %.1f GB", float64(f.space.Free)/1e9, float64(f.reserve)/1e9)
+		report.Conditions = append(report.Conditions, condition.New(condition.RecordingStopped, "", detail))
 	}
 	if w.bucketFails(now, f) {
 		detail := fmt.Sprintf("%d files wait on the disk; the archive's log has the error", f.backlog)

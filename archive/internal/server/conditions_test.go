@@ -19,6 +19,8 @@ func TestConditionsOfStorage(t *testing.T) {
 		change func()
 		want   condition.Code
 	}{
+		{"filled by another program", 1, func() { f.space.Free, f.stopped = 2*gb, true }, condition.RecordingStopped},
+		{"emptied again", 1, func() { f.space.Free, f.stopped = 20*gb, false }, ""},
 		{"idle", 10, func() {}, ""},
 		{"recording", 14, func() { f.space.Free -= gb }, condition.DiskFilling},
 		{"at the reserve", 10, func() { f.space.Free, f.evicted = 5*gb-gb/2, f.evicted+gb }, condition.DeletedEarly},

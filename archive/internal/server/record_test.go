@@ -3,6 +3,8 @@ package server
 import (
 	"errors"
 	"math/rand/v2"
+	"os"
+	"path/filepath"
 	"slices"
 	"testing"
 	"testing/synctest"
@@ -186,7 +188,7 @@ func TestFullDisk(t *testing.T) {
 	for name, minFree := range map[string]config.Amount{"with room to spare": {Percent: 20}, "with too little": {Bytes: 8 << 10}} {
 		t.Run(name, func(t *testing.T) {
 			synctest.Test(t, func(t *testing.T) {
-				r := newRig(t, func(c *conf.Config) { c.Retention.MinFree = minFree })
+				r := newRig(t, func(c *conf.Config) { c.Retention.MinFree, c.Retention.RingBuffer = minFree, true })
 				p := r.publish("cam", "a", "run1")
 				p.padding = 5000 // the disk holds 200 s
 				p.send(10 * time.Minute)
@@ -202,6 +204,32 @@ func TestFullDisk(t *testing.T) {
 			})
 		})
 	}
+}
+
+func TestAnotherProgramFillsTheDisk(t *testing.T) {
+	const disk = 4 << 20
+	if !testdisk.Small(t, disk) {
+		return
+	}
+	synctest.Test(t, func(t *testing.T) {
+		r := newRig(t, func(c *conf.Config) { c.Retention.MinFree.Percent = 5 })
+		p := r.publish("cam", "a", "run1")
+		p.send(time.Minute)
+		free, _, err := r.store.Space()
+		check(t, err)
+		filler := filepath.Join(t.TempDir(), "filler")
+		check(t, os.WriteFile(filler, make([]byte, free-disk/50), 0o600))
+		if p.send(40 * time.Second); !r.store.Stopped() {
+			t.Error("recording has not stopped")
+		}
+		check(t, os.Remove(filler))
+		p.send(time.Minute)
+		// The publisher still has the last 30 s of the stop.
+		missing := r.missing(r.only().Path, p, 0, 160)
+		if len(missing) > 12 || len(missing) > 0 && missing[0] < 60 || r.store.Counters.Lost.Load() != uint64(len(missing)) {
+			t.Errorf("%d groups count as lost; missing: %v", r.store.Counters.Lost.Load(), missing)
+		}
+	})
 }
 
 func TestPatternsChange(t *testing.T) {

@@ -13,7 +13,8 @@ import (
 // retainEvery is how often retention runs while the disk has room. Chunks are sealed as often.
 const retainEvery = 30 * time.Second
 
-// retain applies the limits until ctx ends: now and then, after they have changed, and each second while the disk is short of space.
+// retain applies the limits until ctx ends: now and then, after they have changed, and each second while a ring buffer
+// is short of space.
 func (s *Server) retain(ctx context.Context) {
 	tick := time.NewTicker(time.Second)
 	defer tick.Stop()
@@ -28,8 +29,9 @@ func (s *Server) retain(ctx context.Context) {
 		case <-ctx.Done():
 			return
 		}
+		s.store.CheckSpace()
 		free, _, err := s.store.Space()
-		if short := err == nil && free < s.store.Counters.Reserve.Load()/2; short || time.Now().After(due) {
+		if short := err == nil && free < s.store.Counters.Reserve.Load()/2 && !s.store.Stopped(); short || time.Now().After(due) {
 			s.announceAgain(s.store.Retain(ctx, s.policy()))
 			due = time.Now().Add(retainEvery)
 		}
@@ -60,7 +62,7 @@ func (s *Server) policy() store.Policy {
 
 // policyOf joins the settings and the rules of the control API, for a disk of a size.
 func policyOf(r conf.Retention, known *rules, disk int64) store.Policy {
-	p := store.Policy{Limits: store.Limits{Age: r.Age, Bytes: int64(r.Bytes)}, MinFree: r.MinFree.Of(disk), Hold: r.Hold}
+	p := store.Policy{Limits: store.Limits{Age: r.Age, Bytes: int64(r.Bytes)}, MinFree: r.MinFree.Of(disk), RingBuffer: r.RingBuffer, Hold: r.Hold}
 	if known == nil { // an account may have a higher limit of its own
 		return p
 	}

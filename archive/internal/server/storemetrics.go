@@ -33,6 +33,12 @@ var storeMetrics = []Metric{
 	}),
 	gauge("disk_size_bytes", "Size of that disk.", (*Server).diskSize),
 	gauge("disk_reserve_bytes", "Free space below which the disk counts as full.", func(s *Server) int64 { return s.store.Counters.Reserve.Load() }),
+	gauge("stopped", "1 while nothing is recorded, because the disk is full.", func(s *Server) int64 {
+		if s.store.Stopped() {
+			return 1
+		}
+		return 0
+	}),
 	counter("deleted_bytes_total", "Bytes that retention has deleted.", func(s *Server) *atomic.Uint64 { return &s.store.Counters.DeletedBytes }),
 	counter("evicted_bytes_total", "Bytes of those that were deleted early, because the disk was full.", func(s *Server) *atomic.Uint64 { return &s.store.Counters.EvictedBytes }),
 	gauge("hidden_bytes", "Size of what is hidden, and will be deleted after retention.hold.", func(s *Server) int64 { return s.store.Counters.Hidden.Load() }),

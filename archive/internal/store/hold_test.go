@@ -1,6 +1,7 @@
 package store
 
 import (
+	"errors"
 	"os"
 	"path/filepath"
 	"testing"
@@ -88,7 +89,7 @@ func (s *site) expectLog(words ...string) {
 
 func TestMistakeHidesUntilCorrected(t *testing.T) {
 	for rule, wrong := range map[string]Policy{
-		"age": {Limits: Limits{Age: time.Minute}}, "bytes": {Limits: Limits{Bytes: 1}}, "min_free": {MinFree: 1 << 30},
+		"age": {Limits: Limits{Age: time.Minute}}, "bytes": {Limits: Limits{Bytes: 1}}, "min_free": {MinFree: 1 << 30, RingBuffer: true},
 		"account_age": {Account: Limits{Age: time.Minute}}, "account_bytes": {Accounts: map[string]Limits{"a": {Bytes: 1}}},
 	} {
 		t.Run(rule, func(t *testing.T) {
@@ -205,7 +206,7 @@ func TestRecordingsWithoutHistoryAreHeld(t *testing.T) {
 }
 
 func TestLargestAccountGivesWay(t *testing.T) {
-	withSite(t, Policy{MinFree: 1000}, func(s *site) {
+	withSite(t, Policy{MinFree: 1000, RingBuffer: true}, func(s *site) {
 		s.record("small/cam", 2, time.Minute)
 		size := s.used() / 2
 		s.record("medium/cam", 6, time.Minute)
@@ -235,4 +236,51 @@ func TestSecondMistakeIsWarnedOfToo(t *testing.T) {
 			s.t.Errorf("%d warnings, want 2", n)
 		}
 	})
+}
+
+func TestFullDiskCostsNoRecording(t *testing.T) {
+	for name, test := range map[string]struct {
+		ringBuffer bool
+		free       int64
+	}{"by default": {false, 9990}, "if deleting would be in vain": {true, 4000}} {
+		t.Run(name, func(t *testing.T) {
+			withSite(t, Policy{MinFree: 10_000, RingBuffer: test.ringBuffer}, func(s *site) {
+				s.record("a/cam", 4, time.Minute)
+				w := video(s.t, s.Store, "b/cam", "run")
+				s.disk = s.used() + test.free
+				s.after(2*day, 4, 4)
+				s.expectLog("recording stopped: the disk is full")
+				_, _, err := w.Resume(s.t.Context(), 0)
+				check(s.t, err)
+				if err := w.Append(0, frame(0, 0)); !errors.Is(err, ErrDiskFull) {
+					s.t.Errorf("a frame for the full disk: %v", err)
+				}
+				s.disk = 1 << 30
+				s.CheckSpace()
+				check(s.t, errors.Join(w.Append(0, frame(0, 0)), w.Close()))
+			})
+		})
+	}
+}
+
+func TestHoldSparesOnlyEarlierRecordings(t *testing.T) {
+	for name, strict := range map[string]Policy{
+		"age": {Limits: Limits{Age: time.Minute}}, "bytes": {Limits: Limits{Bytes: 1}},
+		"account_age": {Account: Limits{Age: time.Minute}}, "an account's own": {Accounts: map[string]Limits{"a": {Bytes: 1}}},
+	} {
+		t.Run(name, func(t *testing.T) {
+			withSite(t, Policy{}, func(s *site) {
+				s.record("a/before", 4, time.Minute)
+				s.policy, s.policy.Hold = strict, day
+				s.after(time.Hour, 0, 4)
+				s.record("a/after", 3, time.Minute)
+				s.after(time.Minute, 0, 4)
+				s.record("a/crashed", 2, time.Minute)
+				s.kill(time.Second)
+				s.after(time.Minute, 0, 4)
+				s.policy = Policy{Hold: day}
+				s.after(0, 4, 4)
+			})
+		})
+	}
 }

@@ -47,6 +47,7 @@ type item struct {
 	payload      []byte
 	recorded     time.Time
 	down         time.Duration // all downtime before it
+	uptime       time.Duration // all running time before it
 	ordered      bool          // to be deleted
 	postdated    bool          // a clock that was ahead may have made it look younger
 }
@@ -111,7 +112,8 @@ func (j *judge) lastingAge(it *item) time.Duration {
 // mayBeDeleted judges an item whose file has just gone. left are the others, and free is the space with them. Those
 // that are off the list may be in their grace.
 func (j *judge) mayBeDeleted(it *item, left []*item, free int64, listed func(*item) bool) bool {
-	if it.ordered || j.beyond(it, j.regimes, j.lastingAge(it)+slack, overhead) {
+	sinceRecorded := slices.DeleteFunc(slices.Clone(j.regimes), func(r regime) bool { return r.until <= it.uptime })
+	if it.ordered || j.beyond(it, sinceRecorded, j.lastingAge(it)+slack, overhead) {
 		return true
 	}
 	sizes := make(map[string]int64)

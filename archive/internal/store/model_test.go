@@ -116,7 +116,7 @@ func (w *world) start() {
 // pass runs retention and the uploads, and judges the files that have gone.
 func (w *world) pass() {
 	limits := func(q bounds) Limits { return Limits{Age: q.age, Bytes: q.bytes} }
-	p := Policy{Limits: limits(w.all), Account: limits(w.usual), Accounts: make(map[string]Limits), MinFree: w.minFree, Hold: judgeHold}
+	p := Policy{Limits: limits(w.all), Account: limits(w.usual), Accounts: make(map[string]Limits), MinFree: w.minFree, RingBuffer: true, Hold: judgeHold}
 	for account, q := range w.own {
 		p.Accounts[account] = limits(q)
 	}
@@ -203,7 +203,7 @@ func (w *world) record() {
 	writer := w.live[account]
 	for range 1 + w.random.IntN(5) {
 		w.groups++
-		it := &item{account: account, run: writer.run.ID, group: w.groups, recorded: time.Now(), down: w.down, postdated: w.ahead[account]}
+		it := &item{account: account, run: writer.run.ID, group: w.groups, recorded: time.Now(), down: w.down, uptime: time.Since(w.began) - w.down, postdated: w.ahead[account]}
 		for range 1000 + w.random.IntN(2000) {
 			it.payload = append(it.payload, byte(w.random.Uint32()))
 		}

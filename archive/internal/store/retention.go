@@ -31,6 +31,7 @@ type retainer struct {
 	warned    map[cause]time.Time
 	filling   time.Time               // of the last warning about the disk
 	abandoned map[*Run]retention.Rule // see plan.abandoned
+	stopBelow int64                   // the free space below which recording stops; 0 = it never does
 }
 
 // Retain applies a policy once, and removes the files of what is deleted. One goroutine calls it at a time. Errors are logged and
@@ -77,6 +78,11 @@ func (s *Store) Apply(ctx context.Context, p Policy) (relisted []*Run) {
 		s.log.Info("hidden recordings are listed again", "bytes", restored)
 	}
 	s.Counters.Reserve.Store(reserve)
+	s.retainer.stopBelow = reserve
+	if plan.disk.Size == 0 || p.RingBuffer && plan.roomy {
+		s.retainer.stopBelow = 0
+	}
+	s.CheckSpace()
 	s.warnOfHold(plan.held(), plan.terms)
 	s.warnOfDisk(p.MinFree)
 	return slices.Compact(relisted)
@@ -88,6 +94,7 @@ type plan struct {
 	disk     retention.Disk
 	stocks   []*stock
 	verdicts []retention.Verdict // one for each of stocks
+	roomy    bool                // the disk has its reserve once the verdicts are carried out
 }
 
 func (s *Store) plan(ctx context.Context, policy Policy) (p plan) {
@@ -108,7 +115,7 @@ func (s *Store) plan(ctx context.Context, policy Policy) (p plan) {
 	if free, size, err := s.Space(); err == nil && s.files.bucket == nil {
 		p.disk = retention.Disk{Free: free + freeing + s.erasingBytes(), Size: size}
 	}
-	p.verdicts = retention.Decide(p.terms, p.disk, tracks)
+	p.verdicts, p.roomy = retention.Decide(p.terms, p.disk, tracks)
 	return p
 }
 

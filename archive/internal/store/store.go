@@ -82,7 +82,8 @@ type Store struct {
 	space     func() (free, total int64, err error)
 	boot      int // higher than that of any page from an earlier process
 	retainer  retainer
-	skipped   []Fault // the folders that load could not read
+	stopped   atomic.Bool // see CheckSpace
+	skipped   []Fault     // the folders that load could not read
 	indexes   *indexCache
 	uploads   uploadQueue
 	repeats   throttle.Lines

@@ -54,6 +54,9 @@ func (w *Writer) Resume(ctx context.Context, group uint64) (frames int, whole bo
 
 // Append adds the next frame to a group that Resume has prepared.
 func (w *Writer) Append(group uint64, f moq.Frame) error {
+	if w.run.store.Stopped() {
+		return ErrDiskFull
+	}
 	return w.write(chunk.Record{Kind: chunk.Frame, Group: group, Timestamp: f.Timestamp, Payload: f.Payload})
 }
 

@@ -202,13 +202,20 @@ func (s *Service) openRun(ctx context.Context, q message.Request, id string) (_ 
 	return s.findRecording(q)
 }
 
+// maxCacheAge bounds how long other people's caches serve a response after its stream was closed or its recording deleted.
+const maxCacheAge = 5 * time.Minute
+
 // Values of headers, shared by all responses.
 var (
 	playlistType, mediaType = []string{"application/vnd.apple.mpegurl"}, []string{"video/mp4"}
-	publicMedia             = []string{"public, max-age=31536000, immutable"}
-	privateMedia            = []string{"private, max-age=31536000, immutable"}
+	publicMedia             = []string{"public, " + maxAge(maxCacheAge) + ", immutable"}
+	privateMedia            = []string{"private, " + maxAge(maxCacheAge) + ", immutable"}
 	varyEncoding, gzipped   = []string{"Accept-Encoding"}, []string{"gzip"}
 )
+
+func maxAge(d time.Duration) string {
+	return "max-age=" + strconv.Itoa(int(min(d, maxCacheAge)/time.Second))
+}
 
 func bodyOf(a message.Response, r *http.Request) (body []parts.Part, compressed bool) {
 	switch {
@@ -229,14 +236,14 @@ func setHeaders(a message.Response, h http.Header, size int, compressed, public 
 		}
 		return
 	}
-	control := "private, max-age="
+	control := "private, "
 	if public {
-		control = "public, max-age="
+		control = "public, "
 	}
 	if compressed {
 		h["Content-Encoding"] = gzipped
 	}
-	h["Content-Type"], h["Vary"], h["Cache-Control"] = playlistType, varyEncoding, []string{control + strconv.Itoa(int(a.MaxAge/time.Second))}
+	h["Content-Type"], h["Vary"], h["Cache-Control"] = playlistType, varyEncoding, []string{control + maxAge(a.MaxAge)}
 }
 
 func acceptsGzip(header string) bool {

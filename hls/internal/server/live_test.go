@@ -360,7 +360,7 @@ func TestBlockingRequests(t *testing.T) {
 				}
 			})
 		}
-		const blocked, forever = "public, max-age=12", "public, max-age=31536000, immutable"
+		const blocked, media = "public, max-age=12", "public, max-age=300, immutable"
 		expect("media.m3u8", 200, 0, "public, max-age=1")
 		expect("media.m3u8?_HLS_msn=3", 200, 0, blocked)
 		expect("media.m3u8?_HLS_msn=11&_HLS_part=0", 200, 0, blocked)
@@ -371,10 +371,10 @@ func TestBlockingRequests(t *testing.T) {
 		expect("media.m3u8?_HLS_msn=13", 400, 0, "no-store")
 		expect("media.m3u8?_HLS_part=1", 400, 0, "no-store")
 		expect("media.m3u8?_HLS_msn=x", 400, 0, "no-store")
-		expect("11.1.m4s", 200, ms(21_000), forever)
+		expect("11.1.m4s", 200, ms(21_000), media)
 		expect("11.9.m4s", 404, ms(22_000), "no-store")
 		expect("99.0.m4s", 404, 0, "no-store")
-		expect("1.m4s", 200, 0, forever) // it left the playlist before this server came
+		expect("1.m4s", 200, 0, media) // it left the playlist before this server came
 		expect("init-0.mp4", 404, 0, "no-store")
 		synctest.Wait()
 		e.play(ms(3500))

@@ -36,7 +36,7 @@ func (d *demoRun) services(ctx context.Context) []demoService {
 	d.archive.URLs = []string{"http://" + d.archive.Listen + "/"}
 	d.hls.URLs = []string{d.address(true) + "hls/"}
 	d.ingest.URLs = []string{"rtmp://" + d.ingest.Listen}
-	archive := d.plan.Archive(d.archive).With(plan.Values{"retention.age": "1h", "retention.min_free": "8MB"})
+	archive := d.plan.Archive(d.archive).With(plan.Values{"retention.age": "1h", "retention.min_free": "8MB", "retention.ring_buffer": true})
 	hls := d.plan.HLS(d.hls, d.archive).With(plan.Values{
 		"limits.memory": "64MiB",
 		"auth.public":   []string{d.mesh.Broadcast + "/**", d.mesh.Broadcast + "/.rewind/*"}, // the film's recording needs no token either

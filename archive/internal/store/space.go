@@ -1,0 +1,23 @@
+package store
+
+import "errors"
+
+// ErrDiskFull refuses a frame while the disk has less free space than [Policy.MinFree], and nothing may be deleted to make room.
+var ErrDiskFull = errors.New("the disk is full")
+
+// CheckSpace stops or resumes recording, by the free space and the last policy. The goroutine that calls Retain calls it once a second.
+func (s *Store) CheckSpace() {
+	free, _, err := s.Space()
+	full := err == nil && free < s.retainer.stopBelow
+	switch {
+	case s.stopped.Swap(full) == full:
+	case full:
+		s.log.Error("recording stopped: the disk is full", "bytes", free, "limit", s.retainer.stopBelow,
+			"cure", "add space, delete recordings, or lower retention.min_free")
+	default:
+		s.log.Info("recording resumed: the disk has room", "bytes", free)
+	}
+}
+
+// Stopped reports whether frames are refused with [ErrDiskFull].
+func (s *Store) Stopped() bool { return s.stopped.Load() }
