@@ -118,7 +118,7 @@ func (s recordingAPI) issueClip(ctx context.Context, source clipSource, body *cl
 		}
 	}
 	address += "?" + query.Encode()
-	out := apitypes.Clip{URL: address, Download: address + "&download=1", TokenID: t.ID, ExpiresAt: t.Expires.Unix()}
+	out := apitypes.Clip{URL: address, Download: address + "&download=1", Files: address + "&list=1", TokenID: t.ID, ExpiresAt: t.Expires.Unix()}
 	if span == (position.Range{}) { // a playlist cannot be held to a range
 		out.HLS = directory.HLS(replay.Prefix(source.broadcast)+"/"+playlist, jwt)
 	}

@@ -38,8 +38,11 @@ func newPageWith(name, script, directives string, styles ...string) *page {
 	for _, more := range styles {
 		p.style += text(more)
 	}
-	p.policy = "default-src 'none'; style-src " + hash(p.style) + "; script-src " + hash(p.script) +
-		"; connect-src 'self'; img-src data:; base-uri 'none'; form-action 'self'; frame-ancestors 'none'"
+	p.policy = "default-src 'none'; style-src " + hash(p.style) + "; script-src " + hash(p.script)
+	if !strings.Contains(directives, "connect-src") {
+		p.policy += "; connect-src 'self'"
+	}
+	p.policy += "; img-src data:; base-uri 'none'; form-action 'self'; frame-ancestors 'none'"
 	if directives != "" {
 		p.policy += "; " + directives
 	}

@@ -15,7 +15,7 @@ import (
 var (
 	createPage    = newPageWith("create", "", "", "usage.css", "setup.css", "dashboard.css")
 	keyPage       = newPageWith("key", text("copy.js"), "frame-src 'self'", "usage.css", "setup.css", "dashboard.css")
-	recordingPage = newPageWith("recording", "", "media-src https: http:", "usage.css", "setup.css", "dashboard.css")
+	recordingPage = newPageWith("recording", text("recording.js"), "media-src https: http:; connect-src https: http:", "usage.css", "setup.css", "dashboard.css")
 )
 
 // setupDesk is implemented by a [Desk] that can create streams, and reach their keys and recordings.

@@ -1,11 +1,19 @@
 package controlapi
 
 import (
+	"bytes"
+	"cmp"
 	"context"
+	"encoding/json"
+	"errors"
+	"fmt"
+	"io"
 	"net/http"
 	"net/url"
+	"strings"
 
 	"github.com/moqmesh/moqmesh/internal/controlapi/apitypes"
+	"github.com/moqmesh/moqmesh/internal/httpclient"
 )
 
 // Recordings returns those of a stream, or of an account if stream is "". scope is "" for the account of the key.
@@ -60,4 +68,31 @@ func (a *Client) SetRecordingPublic(ctx context.Context, id string, public bool)
 func (r StreamResource) SetRecordingsPublic(ctx context.Context, public bool) error {
 	_, err := r.api.Send(ctx, http.MethodPatch, r.path+"/recordings", Fields{"public": public})
 	return err
+}
+
+// ClipFiles asks the archive of a clip which files it takes, and returns them with absolute addresses. The archive reads the whole
+// clip for that, so only ctx bounds the call.
+func (a *Client) ClipFiles(ctx context.Context, clip apitypes.Clip) ([]apitypes.ClipFile, error) {
+	r, err := http.NewRequestWithContext(ctx, http.MethodGet, clip.Files, nil)
+	if err != nil {
+		return nil, errors.New("the clip has no list of files")
+	}
+	res, err := (&http.Client{Transport: cmp.Or[http.RoundTripper](a.Transport, httpclient.Default)}).Do(r)
+	if err != nil {
+		return nil, fmt.Errorf("ask %s: %w", r.URL.Host, errors.Unwrap(err)) // without the URL, which has the token
+	}
+	defer func() { _ = res.Body.Close() }() // it was only read
+	if res.StatusCode != http.StatusOK {
+		reason, _ := io.ReadAll(io.LimitReader(res.Body, maxDetail))
+		return nil, fmt.Errorf("%s answers %d: %s", r.URL.Host, res.StatusCode, bytes.TrimSpace(reason))
+	}
+	var list apitypes.ClipFiles
+	if err := json.NewDecoder(io.LimitReader(res.Body, defaultMaxAnswer)).Decode(&list); err != nil {
+		return nil, fmt.Errorf("read the answer of %s: %w", r.URL.Host, err)
+	}
+	base, _, _ := strings.Cut(clip.Files, "?")
+	for i, f := range list.Files {
+		list.Files[i].URL, list.Files[i].Download = base+f.URL, base+f.Download
+	}
+	return list.Files, nil
 }

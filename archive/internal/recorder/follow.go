@@ -135,6 +135,7 @@ func (f *follower) endRuns(ctx context.Context, next *store.Run) {
 
 // endRun ends a run and its span. offAir says that no other run follows.
 func (f *follower) endRun(ctx context.Context, run *store.Run, offAir bool) {
+	f.completeIndex(ctx, run)
 	end := run.Replaced
 	if offAir {
 		end = run.End

@@ -10,6 +10,7 @@ import (
 	"time"
 
 	"github.com/moqmesh/moqmesh/archive/internal/catalog"
+	"github.com/moqmesh/moqmesh/archive/internal/reindex"
 	"github.com/moqmesh/moqmesh/archive/internal/store"
 	"github.com/moqmesh/moqmesh/internal/backoff"
 	"github.com/moqmesh/moqmesh/internal/media/hlsindex"
@@ -21,6 +22,9 @@ import (
 
 // indexTimeout is how long a recording whose media is complete waits for its HLS index.
 const indexTimeout = 2 * time.Second
+
+// rebuildTimeout bounds the reading of a run that lacks its index. The next run waits, while its publisher keeps [Patience] of media.
+const rebuildTimeout = Patience / 2
 
 // isIndex reports whether a track is an HLS index, the publisher's or the archive's.
 func isIndex(track string) bool { return strings.HasSuffix(track, hlsindex.Suffix) }
@@ -99,6 +103,27 @@ func (r *recording) awaitIndex(ctx context.Context) {
 		case <-ctx.Done():
 			return
 		}
+	}
+}
+
+// completeIndex rebuilds what a run that is about to end lacks of its HLS index.
+func (f *follower) completeIndex(ctx context.Context, run *store.Run) {
+	if run.Twin() != "" || run.Ended() || run.Deleted() {
+		return
+	}
+	ctx, cancel := context.WithTimeout(context.WithoutCancel(ctx), rebuildTimeout)
+	defer cancel()
+	recorded, release := f.cfg.Read(run)
+	defer release()
+	listed, err := feed.Source{Broadcast: recorded}.Catalog(ctx, func(hlsindex.Catalog) bool { return true })
+	rebuilt := false
+	if err == nil {
+		rebuilt, err = reindex.Missing(ctx, run, listed, f.cfg.Origin.Cache())
+	}
+	if err != nil {
+		f.warn("HLS index not rebuilt", "", err)
+	} else if rebuilt {
+		f.log.Info("HLS index rebuilt from the media", "run", run.ID)
 	}
 }
 

@@ -8,10 +8,8 @@ import (
 	"mime"
 	"net/http"
 	"net/url"
-	"path"
 	"slices"
 	"strconv"
-	"strings"
 	"time"
 
 	"github.com/moqmesh/moqmesh/archive/internal/clip"
@@ -27,6 +25,8 @@ type clipQuery struct {
 	from, to position.Position
 	partial  bool
 	download bool
+	single   bool // the download is one file, even if the span goes on
+	list     bool
 }
 
 func parseClipQuery(raw string) (q clipQuery, err error) {
@@ -34,8 +34,8 @@ func parseClipQuery(raw string) (q clipQuery, err error) {
 		return q, errors.New("the query cannot be read")
 	}
 	for key := range q.Values {
-		if !slices.Contains([]string{"from", "to", "run", "timeline", "video", "audio", "partial", "download", "later", "jwt"}, key) { // a mistyped "from" would give hours
-			return q, fmt.Errorf("unknown parameter %.40q: want from, to, run, timeline, video, audio, partial or download", key)
+		if !slices.Contains([]string{"from", "to", "run", "timeline", "video", "audio", "partial", "download", "list", "later", "jwt"}, key) { // a mistyped "from" would give hours
+			return q, fmt.Errorf("unknown parameter %.40q: want from, to, run, timeline, video, audio, partial, download or list", key)
 		}
 	}
 	if q.Get("run") != "" && q.Get("timeline") != "" {
@@ -52,8 +52,13 @@ func parseClipQuery(raw string) (q clipQuery, err error) {
 	if q.partial, err = strconv.ParseBool(cmp.Or(q.Get("partial"), "0")); err != nil {
 		return q, errors.New("partial: want 1 or 0")
 	}
-	if q.download, err = strconv.ParseBool(cmp.Or(q.Get("download"), "0")); err != nil {
-		return q, errors.New("download: want 1 or 0")
+	if q.list, err = strconv.ParseBool(cmp.Or(q.Get("list"), "0")); err != nil {
+		return q, errors.New("list: want 1 or 0")
+	}
+	if q.Get("download") == singleFile {
+		q.download, q.single = true, true
+	} else if q.download, err = strconv.ParseBool(cmp.Or(q.Get("download"), "0")); err != nil {
+		return q, errors.New("download: want 1, 0 or " + singleFile)
 	}
 	return q, nil
 }
@@ -214,8 +219,12 @@ func (s *Server) clip(w http.ResponseWriter, r *http.Request) {
 		s.refuseClip(w, err)
 		return
 	}
-	defer d.close()
 	c := d.entry.clip
+	if q.list || q.download && !q.single && q.next(sources, c) != "" {
+		s.sendFiles(ctx, w, r, grant, &clipFile{q, sources, granted, d})
+		return
+	}
+	defer d.close()
 	describeClip(w.Header(), source, c, q.download)
 	if next := q.next(sources, c); next != "" {
 		w.Header().Set("Link", "<"+next+`>; rel="next"`)
@@ -250,9 +259,8 @@ func describeClip(h http.Header, source clip.Source, c *clip.Clip, download bool
 		disposition = "attachment"
 	}
 	run, from, to := c.Run(), seconds(c.From), seconds(c.To)
-	name := fmt.Sprintf("%s-%s-%.0f.mp4", strings.TrimSuffix(path.Base("/"+run.Broadcast), ".hang"), run.ID, max(c.From, 0).Seconds())
 	h.Set("Content-Type", "video/mp4")
-	h.Set("Content-Disposition", mime.FormatMediaType(disposition, map[string]string{"filename": name}))
+	h.Set("Content-Disposition", mime.FormatMediaType(disposition, map[string]string{"filename": fileName(c) + ".mp4"}))
 	h.Set("Cache-Control", "private, no-cache")
 	h.Set("ETag", `"`+c.Tag+`"`)
 	h.Set("Moqmesh-Run", run.ID)

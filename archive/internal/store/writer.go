@@ -1,6 +1,7 @@
 package store
 
 import (
+	"cmp"
 	"context"
 	"errors"
 	"fmt"
@@ -23,6 +24,8 @@ const (
 // call has had no effect, and can be repeated.
 type Writer struct {
 	*Track
+	// Arrival dates the records in place of the run's clock, for a track that is derived from earlier ones; 0 = the clock does.
+	Arrival int64
 
 	lock       semaphore // guards what follows
 	page       *page     // nil = none is open
@@ -83,7 +86,7 @@ func (w *Writer) write(r chunk.Record) error {
 }
 
 func (w *Writer) writeRecord(r chunk.Record) error {
-	r.Arrival = w.run.Now()
+	r.Arrival = cmp.Or(w.Arrival, w.run.Now())
 	w.lock.acquire()
 	defer w.lock.release()
 	index, ok := w.unfinished[r.Group]

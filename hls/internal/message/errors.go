@@ -18,19 +18,20 @@ func (e *StatusError) Error() string { return e.Text }
 
 // The errors of requests. ErrDetached is passing: the request is tried again.
 var (
-	ErrNotFound   error = &StatusError{http.StatusNotFound, "not found"}
-	ErrNoCMAF     error = &StatusError{http.StatusNotFound, "the broadcast has no HLS: it has no video or audio in CMAF, legacy or LOC with a supported codec"}
-	ErrMethod     error = &StatusError{http.StatusMethodNotAllowed, "only GET and HEAD are allowed"}
-	ErrDirectives error = &StatusError{http.StatusBadRequest, "want _HLS_msn at most two segments ahead, and _HLS_part only with it"}
-	ErrLate       error = &StatusError{http.StatusServiceUnavailable, "the broadcast has brought nothing new in time"}
-	ErrNoIndex    error = &StatusError{http.StatusServiceUnavailable, "neither the publisher nor an archive writes an HLS index"}
-	ErrNoRelay    error = &StatusError{http.StatusServiceUnavailable, "no relay is connected"}
-	ErrFull       error = &StatusError{http.StatusServiceUnavailable, "the server is at its limit of broadcasts or memory, and this account has its share"}
-	ErrBusy       error = &StatusError{http.StatusServiceUnavailable, "the server is loading or sending as much as it may, and this account has its share"}
-	ErrStopped    error = &StatusError{http.StatusServiceUnavailable, "the server has stopped reading the broadcast"}
-	ErrDetached   error = &StatusError{http.StatusServiceUnavailable, "the relay that had the recording is gone"}
-	ErrArchive    error = &StatusError{http.StatusBadGateway, "the archive has not opened the recording"}
-	ErrUpstream   error = &StatusError{http.StatusBadGateway, "the broadcast cannot be read"}
+	ErrNotFound    error = &StatusError{http.StatusNotFound, "not found"}
+	ErrNoCMAF      error = &StatusError{http.StatusNotFound, "the broadcast has no HLS: it has no video or audio in CMAF, legacy or LOC with a supported codec"}
+	ErrMethod      error = &StatusError{http.StatusMethodNotAllowed, "only GET and HEAD are allowed"}
+	ErrDirectives  error = &StatusError{http.StatusBadRequest, "want _HLS_msn at most two segments ahead, and _HLS_part only with it"}
+	ErrBadPosition error = &StatusError{http.StatusBadRequest, "at: want a position from the start of the recording, such as 90 or 1:30"}
+	ErrLate        error = &StatusError{http.StatusServiceUnavailable, "the broadcast has brought nothing new in time"}
+	ErrNoIndex     error = &StatusError{http.StatusServiceUnavailable, "neither the publisher nor an archive writes an HLS index"}
+	ErrNoRelay     error = &StatusError{http.StatusServiceUnavailable, "no relay is connected"}
+	ErrFull        error = &StatusError{http.StatusServiceUnavailable, "the server is at its limit of broadcasts or memory, and this account has its share"}
+	ErrBusy        error = &StatusError{http.StatusServiceUnavailable, "the server is loading or sending as much as it may, and this account has its share"}
+	ErrStopped     error = &StatusError{http.StatusServiceUnavailable, "the server has stopped reading the broadcast"}
+	ErrDetached    error = &StatusError{http.StatusServiceUnavailable, "the relay that had the recording is gone"}
+	ErrArchive     error = &StatusError{http.StatusBadGateway, "the archive has not opened the recording"}
+	ErrUpstream    error = &StatusError{http.StatusBadGateway, "the broadcast cannot be read"}
 )
 
 // ErrMismatch keeps a URL from ever yielding other bytes.

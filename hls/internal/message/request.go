@@ -5,6 +5,7 @@ import (
 	"net/url"
 	"strconv"
 	"strings"
+	"time"
 
 	"github.com/moqmesh/moqmesh/hls/internal/playlist"
 	"github.com/moqmesh/moqmesh/internal/replay"
@@ -52,6 +53,8 @@ type Request struct {
 	Narrowed bool // its URL asks for the newest timeline, and it gets only the run
 	Edition  int  // of that timeline, or else of the run
 	Finished bool // it is for a playlist of the type VOD
+	// At is a position in the part of the timeline that a finished playlist is to have; nil = the last part.
+	At *time.Duration
 
 	TimelineID string // names the timeline instead of Run; "" = the URL has none
 	Within     string // the ID of the only timeline that its token opens; "" = the token is of another kind

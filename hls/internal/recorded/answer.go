@@ -17,8 +17,10 @@ import (
 type Opener func(ctx context.Context, id string) (*Recording, error)
 
 // Answer returns a file of the recording, or a playlist of its timeline.
-func (r *Recording) Answer(ctx context.Context, q message.Request, query string, open Opener) (message.Response, error) {
-	switch {
+func (r *Recording) Answer(ctx context.Context, q message.Request, query string, open Opener) (_ message.Response, err error) {
+	switch q.At, err = parseAt(query); {
+	case err != nil:
+		return message.Response{}, err
 	case q.Kind == message.MultivariantFile:
 		return r.answerVariants(ctx, q, open)
 	case q.Kind == message.MediaPlaylistFile && (q.Timeline || q.Finished):

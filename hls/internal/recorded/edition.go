@@ -69,9 +69,9 @@ func (r *Recording) answerVariants(ctx context.Context, q message.Request, open 
 	}
 	var index playlist.Index
 	q.Run = r.ID
-	if last, ok := timeline.Last(t.Spans, nil); q.Timeline && ok {
+	if last, ok := lastSpanFor(t, q.At); q.Timeline && ok {
 		q.Edition, q.Finished = last.LastEdition(), last.Ended
-		index.Folder, index.File = fmt.Sprintf("%s%s~%d/", base, q.Run, q.Edition), message.PlaylistName(q.Finished, 0)
+		index.Folder, index.File = fmt.Sprintf("%s%s~%d/", base, q.Run, q.Edition), message.PlaylistName(q.Finished, 0)+atQuery(q.At)
 	} else {
 		if q.Timeline || q.Narrowed {
 			q.Timeline, index.Folder = false, base+q.Run+"/"
@@ -215,7 +215,9 @@ func (r *Recording) readEdition(ctx context.Context, q message.Request, open Ope
 	if len(e.spans) == 0 {
 		return nil, message.ErrNotFound
 	}
-	if q.Finished {
+	if q.Finished && q.At != nil {
+		e.spans = partAt(e.spans, *q.At)
+	} else if q.Finished {
 		all, brief := SplitOffBriefAudio(e.spans)
 		for _, s := range brief {
 			r.reportUnindexed(s.Span)

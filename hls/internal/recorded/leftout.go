@@ -35,7 +35,7 @@ func (r *Recording) reportIncompatible(spans []Span, first Span) {
 	for _, s := range spans {
 		if r.noteLeftOut(s.Span) {
 			r.Host.Counts.IncompatibleRuns.Add(1)
-			r.Warn("codecs", "the playlist of a recording begins after a change of codec", "run", first.Run)
+			r.Warn("codecs", "the playlist of a recording begins after a change of codec", "run", first.Run, "cure", "ask for earlier parts with ?at=")
 		}
 	}
 }

@@ -25,13 +25,17 @@ type view struct {
 type viewKey struct {
 	rendition          string // "" = the multivariant playlist
 	timeline, finished bool
+	firstSpan          int // of a part that was asked for; -1 = none was
 }
 
 // view returns the playlist of an edition that a request names. It has no segments if there is no such rendition.
 func (r *Recording) view(e *edition, q message.Request) *view {
-	key, size := viewKey{q.Rendition, q.Timeline, q.Finished}, int64(Count(e.spans, q.Rendition))*recordedSize
+	key, size := viewKey{q.Rendition, q.Timeline, q.Finished, -1}, int64(Count(e.spans, q.Rendition))*recordedSize
 	if size == 0 && q.Rendition != "" {
 		return &view{}
+	}
+	if q.Finished && q.At != nil {
+		key.firstSpan = e.spans[0].Number
 	}
 	r.Mu.Lock()
 	v := cmp.Or(r.views[key], &view{})

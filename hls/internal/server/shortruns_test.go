@@ -8,7 +8,7 @@ import (
 	"time"
 
 	"github.com/moqmesh/moqmesh/internal/media/hlsindex"
-	"github.com/moqmesh/moqmesh/internal/test/testlog"
+	"github.com/moqmesh/moqmesh/internal/test/hlscheck"
 	"github.com/moqmesh/moqmesh/internal/test/testtool"
 	"github.com/moqmesh/moqmesh/media"
 )
@@ -89,11 +89,12 @@ func TestShortRunThatEmptiesItsCatalog(t *testing.T) {
 	})
 }
 
-func TestRunsThatAreLeftOutAreReported(t *testing.T) {
+// One run's index never arrives, one has none for its audio, and the publisher of one is killed before it has named any.
+func TestMissingIndexIsRebuilt(t *testing.T) {
 	simulate(t, func(w *world) {
 		defer w.archive(t.TempDir())()
-		w.marked('a').run(path{lacking: ".hls"}, time.Second)
-		w.marked('b').run(path{}, time.Second)
+		w.marked('a').run(path{lacking: ".hls"}, 4*time.Second)
+		w.marked('b').run(path{lacking: "audio.hls"}, time.Second)
 		killed := w.marked('c')
 		off := killed.air(path{})
 		killed.play(time.Second)
@@ -101,13 +102,34 @@ func TestRunsThatAreLeftOutAreReported(t *testing.T) {
 		time.Sleep(time.Second)
 		w.marked('d').run(path{}, time.Second)
 		time.Sleep(time.Minute)
-		s, log := w.server(), new(testlog.Log)
-		s.host.Log = log.Logger()
-		w.expect("the recording", w.programme(getter(s), rewind)(), "[b0-9 d0-9]")
-		w.want(s, rewind, http.StatusOK)
-		if n := s.host.Counts.UnindexedRuns.Load(); n != 2 || log.Count("it has no HLS index") == 0 {
-			t.Errorf("%d runs are counted, want 2 and a warning:\n%s", n, log)
+		s := w.server()
+		w.expect("the recording", w.programme(getter(s), rewind)(), "[a0-39 b0-9 c0-9 d0-9]")
+		if n := s.host.Counts.UnindexedRuns.Load(); n != 0 {
+			t.Errorf("%d runs count as left out", n)
 		}
+	})
+}
+
+func TestEveryPartOfAShowHasAPlaylist(t *testing.T) {
+	simulate(t, func(w *world) {
+		defer w.archive(t.TempDir())()
+		w.marked('a').run(path{}, 3*time.Second)
+		w.marked('r', func(e *encoder) { e.videos, e.nextVideo = nil, time.Hour }).run(path{}, 12*time.Second)
+		last, s := w.marked('b'), w.server()
+		last.air(path{})
+		last.play(3 * time.Second)
+		w.expect("the first part of the live show", w.programme(getter(s), rewind+"?at=0")(), "[a0-29]")
+		last.close()
+		time.Sleep(time.Minute)
+		for query, want := range map[string]string{"?at=0": "[a0-29]", "?at=2.5": "[a0-29]", "?at=17": "[b0-29]", "": "[b0-29]"} {
+			w.expect("the recording"+query, w.programme(getter(s), rewind+query)(), want)
+		}
+		packets := 0
+		w.watch(&hlscheck.Viewer{Get: getter(s), OnSample: func(*hlscheck.Rendition, []byte) { packets++ }}, rewind+"?at=5")()
+		if packets != 600 {
+			t.Errorf("the part without video has %d packets, want 600", packets)
+		}
+		w.want(s, rewind+"?at=soon", http.StatusBadRequest)
 	})
 }
 

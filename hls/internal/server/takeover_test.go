@@ -318,7 +318,7 @@ func TestEndedEditionStaysAsItWas(t *testing.T) {
 	})
 }
 
-// Encoders that die before they have an index do not hide the show between them.
+// The archive indexes the runs of encoders that die before they have an index.
 func TestRunsWithoutAnIndex(t *testing.T) {
 	simulate(t, func(w *world) {
 		defer w.archive(t.TempDir())()
@@ -331,30 +331,7 @@ func TestRunsWithoutAnIndex(t *testing.T) {
 			time.Sleep(2 * time.Second)
 		}
 		time.Sleep(time.Minute)
-		w.expect("the recording", w.programme(getter(w.server()), rewind)(), "[b0-49]")
-	})
-}
-
-// Nor does one whose catalog names an index that never reached the archive.
-func TestRunWhoseIndexWasNotRecorded(t *testing.T) {
-	simulate(t, func(w *world) {
-		defer w.archive(t.TempDir())()
-		for i, p := range []path{{lacking: ".hls"}, {}} {
-			e := w.marked("ab"[i])
-			off := e.air(p)
-			e.play(5 * time.Second)
-			time.Sleep(ms(50))
-			off()
-			time.Sleep(2 * time.Second)
-		}
-		time.Sleep(time.Minute)
-		s, log := w.server(), new(testlog.Log)
-		s.host.Log = log.Logger()
-		w.want(s, rewind, http.StatusOK)
-		w.expect("the recording", w.programme(getter(s), rewind)(), "[b0-49]")
-		if !strings.Contains(log.String(), "lacks an HLS index") {
-			t.Errorf("the log has no warning:\n%s", log)
-		}
+		w.expect("the recording", w.programme(getter(w.server()), rewind)(), "[a0-9 b0-49 c0-9]")
 	})
 }
 

@@ -94,7 +94,7 @@ func recordingClipMain(ctx context.Context, args []string, std cli.Streams) int 
 type clipCall func(*controlapi.Client, context.Context, string, controlapi.Fields) (apitypes.Clip, []byte, error)
 
 func printClip(ctx context.Context, name, argument, what string, clip clipCall, args []string, std cli.Streams) int {
-	c := newCall(name, argument, "Prints the address of "+what+" as an MP4 file. It works for an hour, and only\nbetween --from and --to. \"moqmesh fleet kick\" withdraws it, by the token_id that --json prints.\n"+ownKey).withJSON()
+	c := newCall(name, argument, "Prints the address of "+what+" as an MP4 file, or a line for each file if its\nformat changes. It works for an hour, and only between --from and --to.\n\"moqmesh fleet kick\" withdraws it, by the token_id that --json prints.\n"+ownKey).withJSON()
 	from := c.flags.String("from", "", "`POSITION` of the start, such as 1m30s, or -5m from the end")
 	to := c.flags.String("to", "", "`POSITION` of the end")
 	return c.run(args, std, 1, func(api *controlapi.Client, rest []string) error {
@@ -102,8 +102,19 @@ func printClip(ctx context.Context, name, argument, what string, clip clipCall, 
 		if err != nil || c.json {
 			return c.dump(std.Out, doc, err)
 		}
-		_, err = fmt.Fprintln(std.Out, text.Printable(v.URL))
-		return err
+		files, err := api.ClipFiles(ctx, v)
+		if err != nil {
+			_, _ = fmt.Fprintln(std.Err, text.Printable("cannot tell whether the clip takes several files, so this is the address that downloads all of it: "+err.Error()))
+			files = []apitypes.ClipFile{{URL: v.Download}}
+		} else if len(files) == 1 {
+			files[0].URL = v.URL
+		}
+		for _, f := range files {
+			if _, err := fmt.Fprintln(std.Out, text.Printable(f.URL)); err != nil {
+				return err
+			}
+		}
+		return nil
 	})
 }
 

@@ -86,9 +86,24 @@ type Archive struct {
 
 // Clip has addresses of one recording that work without another credential.
 type Clip struct {
-	URL       string `json:"url" doc:"an MP4 file, for a player or a video element"`
-	Download  string `json:"download" doc:"the same, which browsers save"`
-	HLS       string `json:"hls,omitempty" doc:"playlist of the whole recording; absent = the clip has a range, or the fleet has no HLS server with an address"`
+	URL       string `json:"url" doc:"an MP4 file, for a player or a video element; if the format changes, the first of files"`
+	Download  string `json:"download" doc:"all of it, for browsers to save: the MP4 file, or a ZIP file if it takes several"`
+	Files     string `json:"files" doc:"address of a JSON list of the MP4 files that it takes, each with url, download, from_s, to_s and bytes"`
+	HLS       string `json:"hls,omitempty" doc:"playlist of the recording; after a change of codec, of its last part, and with ?at= and the from_s of a file, of that part; absent = the clip has a range, or the fleet has no HLS server with an address"`
 	TokenID   string `json:"token_id,omitempty" doc:"DELETE /v1/tokens/ID withdraws the addresses"`
 	ExpiresAt int64  `json:"expires_at" doc:"expiry of the addresses, in Unix seconds"`
+}
+
+// ClipFiles is an archive's list of the MP4 files that a clip takes. A file ends where the format changes.
+type ClipFiles struct {
+	Files []ClipFile `json:"files"`
+}
+
+// ClipFile is one MP4 file. Its addresses are relative to that of the list.
+type ClipFile struct {
+	URL      string  `json:"url"`
+	Download string  `json:"download"`
+	From     float64 `json:"from_s"`
+	To       float64 `json:"to_s"`
+	Bytes    int64   `json:"bytes"`
 }

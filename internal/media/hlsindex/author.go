@@ -33,6 +33,8 @@ type Options struct {
 	LongGroup func(track string, target time.Duration)
 	// BadTime is called when the timestamps of a track go back, or a frame is left out; nil = nobody listens.
 	BadTime func(track string, err error)
+	// Wrote is called with each frame of an index, for a caller that writes faster than the tracks can be read; nil = nobody listens.
+	Wrote func(index string, group uint64, f moq.Frame)
 }
 
 // Suffix ends the names of all indexes, and ForeignSuffix those of somebody else's broadcast.
@@ -129,8 +131,11 @@ func (a *Author) vacant(video bool) (*rendition, error) {
 
 func (a *Author) create(name string, video bool) (r *rendition, err error) {
 	r = &rendition{author: a, name: name, video: video}
-	if r.out.track, err = a.b.Create(r.field().Track, trackInfo); err != nil {
+	if r.out.track, err = a.b.Create(r.field().Track, TrackInfo); err != nil {
 		return nil, fmt.Errorf("create track %s: %w", r.field().Track, err)
+	}
+	if index := r.field().Track; a.opts.Wrote != nil {
+		r.out.wrote = func(group uint64, f moq.Frame) { a.opts.Wrote(index, group, f) }
 	}
 	a.renditions = append(a.renditions, r)
 	return r, nil

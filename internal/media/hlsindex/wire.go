@@ -36,8 +36,8 @@ const (
 	maxMessage, maxRecords = 4 << 20, 4 * maxKept
 )
 
-// trackInfo gives an index the priority over media, so that a record arrives before its segment's first frame.
-var trackInfo = moq.TrackInfo{Priority: 90, MaxAge: 30 * time.Second, Timescale: 1000}
+// TrackInfo gives an index the priority over media, so that a record arrives before its segment's first frame.
+var TrackInfo = moq.TrackInfo{Priority: 90, MaxAge: 30 * time.Second, Timescale: 1000}
 
 // writer publishes the records of a rendition.
 type writer struct {
@@ -48,6 +48,8 @@ type writer struct {
 	about  *about // for checkpoints; nil = none
 	recent []Record
 	stamp  int64 // of the last frame
+
+	wrote func(group uint64, f moq.Frame) // see [Options.Wrote]
 }
 
 func (w *writer) push(r Record) error {
@@ -68,7 +70,11 @@ func (w *writer) push(r Record) error {
 		return err
 	}
 	w.stamp = max(w.stamp, r.PTS)
-	return w.group.WriteFrame(moq.Frame{Timestamp: uint64(w.stamp), Payload: payload})
+	f := moq.Frame{Timestamp: uint64(w.stamp), Payload: payload}
+	if w.wrote != nil {
+		w.wrote(w.next-1, f)
+	}
+	return w.group.WriteFrame(f)
 }
 
 // checkpoint restates the recent records. If their init segments are too large for that, it forgets the oldest.
