@@ -127,7 +127,8 @@ func openPostgres(at string) (*Store, error) {
 	}
 	cfg.RuntimeParams["client_encoding"] = "UTF8" // pgx needs it, and the default is the database's encoding
 	cfg.DialFunc = (&net.Dialer{KeepAliveConfig: net.KeepAliveConfig{Enable: true, Idle: keepAliveAfter, Interval: keepAliveAfter / 5, Count: 5}}).DialContext
-	db := stdlib.OpenDB(*cfg, stdlib.OptionAfterConnect(prepare))
+	cfg.OnPgError = noteRefusedWrites(cfg.OnPgError)
+	db := stdlib.OpenDB(*cfg, stdlib.OptionAfterConnect(prepare), stdlib.OptionResetSession(retireReadOnly))
 	db.SetMaxOpenConns(maxConns)
 	db.SetMaxIdleConns(maxConns)
 	db.SetConnMaxIdleTime(maxIdle)
@@ -152,6 +153,7 @@ const maxIdle = time.Minute
 // The timeouts end the connections of a client that is dead or frozen. Until then its transaction would block all
 // others, and a migration the whole schema.
 func prepare(ctx context.Context, conn *pgx.Conn) error {
+	conn.PgConn().CustomData()[openedKey] = time.Now()
 	_, err := conn.Exec(ctx, fmt.Sprintf(`SET enable_seqscan = off;
 		SET tcp_keepalives_idle = %d; SET tcp_keepalives_interval = %d; SET tcp_keepalives_count = 5;
 		SET idle_in_transaction_session_timeout = %[5]d;
@@ -162,12 +164,14 @@ func prepare(ctx context.Context, conn *pgx.Conn) error {
 	return err
 }
 
-// noIdleTimeout lets a transaction wait for this process, such as while it reads a slow file.
+// noIdleTimeout lets a transaction wait for this process, such as while it reads a slow file or writes to a full pipe.
+// TCP_USER_TIMEOUT would also end a connection whose receiver takes no data.
 func (s *database) noIdleTimeout(ctx context.Context, tx *sql.Tx) error {
 	if !s.postgres {
 		return nil
 	}
-	_, err := tx.ExecContext(ctx, `SET LOCAL idle_in_transaction_session_timeout = 0`)
+	_, err := tx.ExecContext(ctx, `SET LOCAL idle_in_transaction_session_timeout = 0;
+		SELECT set_config('tcp_user_timeout', '0', true) WHERE current_setting('tcp_user_timeout', true) IS NOT NULL`)
 	return err
 }
 

@@ -6,8 +6,10 @@
 package testpostgres
 
 import (
+	"cmp"
 	"database/sql"
 	"fmt"
+	"net"
 	"net/url"
 	"os"
 	"os/exec"
@@ -33,6 +35,7 @@ type Server struct {
 	account *syscall.SysProcAttr
 	count   int
 	host    Host // nil = where the test runs
+	port    int  // the TCP port on loopback; 0 = none
 }
 
 // Host is another machine than the test's, such as a testnet.Host.
@@ -46,7 +49,36 @@ func Start(t testing.TB) *Server { t.Helper(); return StartOn(t, nil) }
 // StartOn is Start on another host, where the server also listens at port 5432 of every address. See [At].
 func StartOn(t testing.TB, host Host) *Server {
 	t.Helper()
-	s := &Server{t: t, bin: programs(t), host: host}
+	s := newServer(t)
+	s.host = host
+	return s.start()
+}
+
+// StartOnLoopback is Start for clients that connect over TCP.
+func StartOnLoopback(t testing.TB) *Server {
+	t.Helper()
+	s := newServer(t)
+	free := listenOnLoopback(t)
+	s.port = free.Addr().(*net.TCPAddr).Port
+	if err := free.Close(); err != nil {
+		t.Fatal(err)
+	}
+	return s.start()
+}
+
+func listenOnLoopback(t testing.TB) net.Listener {
+	t.Helper()
+	l, err := net.Listen("tcp", "127.0.0.1:0")
+	if err != nil {
+		t.Fatal(err)
+	}
+	return l
+}
+
+// newServer makes the folder of a server, which has no data yet.
+func newServer(t testing.TB) *Server {
+	t.Helper()
+	s := &Server{t: t, bin: programs(t)}
 	dir, err := os.MkdirTemp("", "pg")
 	if err != nil {
 		t.Fatal(err)
@@ -54,12 +86,17 @@ func StartOn(t testing.TB, host Host) *Server {
 	t.Cleanup(func() { os.RemoveAll(dir) })
 	s.dir = dir
 	s.drop()
+	return s
+}
+
+func (s *Server) start() *Server {
+	s.t.Helper()
 	s.run("initdb", "--pgdata", s.data(), "--username", "test", "--auth", "trust", "--encoding", "UTF8", "--locale", "C", "--no-sync")
-	if host != nil {
+	if s.host != nil {
 		s.admitAll()
 	}
 	s.Run()
-	t.Cleanup(s.Kill)
+	s.t.Cleanup(s.Kill)
 	return s
 }
 
@@ -150,9 +187,11 @@ func (s *Server) Run() {
 	listen := ""
 	if s.host != nil {
 		listen = "*"
+	} else if s.port != 0 {
+		listen = "127.0.0.1"
 	}
 	s.run("pg_ctl", "start", "--wait", "--timeout", "120", "--silent", "--pgdata", s.data(), "--log", filepath.Join(s.dir, "log"),
-		"--options", fmt.Sprintf("-c listen_addresses='%s' -k %s -c fsync=off -c max_connections=100", listen, s.dir))
+		"--options", fmt.Sprintf("-c listen_addresses='%s' -p %d -k %s -c fsync=off -c max_connections=100", listen, cmp.Or(s.port, 5432), s.dir))
 }
 
 // PID returns the id of the process that all others of the server descend from.
@@ -221,10 +260,14 @@ func (s *Server) Load(database, file string) {
 }
 
 func (s *Server) url(database string) string {
-	return (&url.URL{
+	local := (&url.URL{
 		Scheme: "postgres", User: url.UserPassword("test", "pg-password"), Path: "/" + database,
 		RawQuery: url.Values{"host": {s.dir}}.Encode(),
 	}).String()
+	if s.port != 0 {
+		return At(fmt.Sprint("127.0.0.1:", s.port), local)
+	}
+	return local
 }
 
 // Pool starts PgBouncer in front of the server, in a mode such as "session", and returns the
