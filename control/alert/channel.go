@@ -24,11 +24,8 @@ import (
 // MaxQueue limits the alerts waiting for delivery. Beyond it the least important one is dropped.
 const MaxQueue = 4000
 
-// Patience is how long an instance that does not lead keeps an alert. It is longer than the leader tries to deliver it.
+// Patience is how long an instance that does not lead keeps an alert, in case the leader fails before it has sent it.
 const Patience = 20 * time.Minute
-
-// MaxTries is how often a delivery is tried: for about a quarter of an hour.
-const MaxTries = delivery.MaxTries
 
 // An instance that cannot reach the webhook for yieldAfter lets another one lead, but not again within yieldPeriod,
 // because the webhook may be down for all.
@@ -276,7 +273,7 @@ func (c *Channel) next() (message, bool) {
 	defer c.mu.Unlock()
 	if !leads {
 		c.fail = failure{}
-		c.out.forget(now.Add(-Patience))
+		c.out.forget(now)
 		return message{}, false
 	}
 	m, ok := c.out.next(now)
@@ -334,7 +331,7 @@ func (c *Channel) deliver(ctx context.Context, m *message) error {
 			return nil
 		}
 		m.tries++
-		pause, again := delivery.Pause(m.tries, err)
+		pause, again := delivery.Pause(m.tries, time.Since(m.since), err)
 		if !again {
 			return err
 		}

@@ -203,17 +203,17 @@ func TestWaits(t *testing.T) {
 	}, func(c *Channel) {
 		begin = time.Now()
 		c.Send(down("n1"))
-		time.Sleep(24 * time.Hour)
-		if got := c.Counts(); got != (Counts{Retried: MaxTries - 1, Dropped: 1}) {
+		time.Sleep(25 * time.Hour)
+		if got := c.Counts(); got.Sent != 0 || got.Dropped != 1 {
 			t.Errorf("counts %+v", got)
 		}
 	})
 	want := []time.Duration{0, time.Second, 3 * time.Second, 3500 * time.Millisecond, 11500 * time.Millisecond}
-	if len(at) != MaxTries || fmt.Sprint(at[:len(want)]) != fmt.Sprint(want) {
-		t.Errorf("%d attempts at %v, want %d beginning at %v", len(at), at, MaxTries, want)
+	if fmt.Sprint(at[:len(want)]) != fmt.Sprint(want) {
+		t.Errorf("%d attempts at %v, want them to begin at %v", len(at), at, want)
 	}
-	if at[MaxTries-1] > 20*time.Minute {
-		t.Errorf("the last attempt came after %v", at[MaxTries-1])
+	if last := at[len(at)-1]; last < 24*time.Hour || len(at) > 400 {
+		t.Errorf("the last of %d attempts came after %v", len(at), last)
 	}
 }
 
@@ -222,7 +222,7 @@ func TestRefusedForGood(t *testing.T) {
 	calls := 0
 	receive(t, Config{Format: JSON}, func(w http.ResponseWriter, r *http.Request) {
 		if calls++; calls == 1 {
-			http.Redirect(w, r, "https://elsewhere.example/", http.StatusFound)
+			w.WriteHeader(http.StatusGone)
 		}
 		if r.Header.Get("Webhook-Signature") != "" {
 			t.Error("signed without a secret")

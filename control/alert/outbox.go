@@ -9,6 +9,7 @@ import (
 	"strings"
 	"time"
 
+	"github.com/moqmesh/moqmesh/control/internal/delivery"
 	"github.com/moqmesh/moqmesh/internal/controlapi/apitypes"
 	"github.com/moqmesh/moqmesh/internal/fleet"
 	"github.com/moqmesh/moqmesh/internal/text"
@@ -31,6 +32,7 @@ type message struct {
 	parts []message     // messages that it sums up; nil = none
 	since time.Time     // time of the first alert
 	tries int           // delivery attempts
+	owed  bool          // it was still waiting when this instance lost the lead
 }
 
 // outbox is the queue of undelivered messages, ordered by importance and then by age.
@@ -72,7 +74,7 @@ func (o *outbox) join(m message) {
 	if i >= 0 {
 		before := o.waiting[i]
 		m.Count = max(before.Count, 1) + max(m.Count, 1)
-		m.of, m.since, m.tries = append(before.of, m.of...), before.since, before.tries
+		m.of, m.since, m.tries, m.owed = append(before.of, m.of...), before.since, before.tries, before.owed
 		o.waiting = slices.Delete(o.waiting, i, i+1)
 	}
 	o.put(m)
@@ -99,6 +101,9 @@ func (o *outbox) again(m message) (dropped []fleet.Alert) {
 	}
 	for _, m := range later {
 		o.join(m)
+	}
+	for i := range o.waiting {
+		o.waiting[i].owed = true
 	}
 	return o.trim()
 }
@@ -149,14 +154,18 @@ func deliveredBy(all []fleet.Alert) func(message) bool {
 	}
 }
 
-// forget removes messages older than before.
-func (o *outbox) forget(before time.Time) {
-	o.waiting = slices.DeleteFunc(o.waiting, func(m message) bool { return m.since.Before(before) })
+// forget removes the messages that an instance without the lead need not keep any longer. Other instances may have forgotten
+// the ones that it owes, so those stay for as long as a delivery is retried.
+func (o *outbox) forget(now time.Time) {
+	o.waiting = slices.DeleteFunc(o.waiting, func(m message) bool {
+		age := now.Sub(m.since)
+		return age > delivery.RetryFor || age > Patience && !m.owed
+	})
 }
 
 // sumUp combines messages, which are ordered by weight.
 func sumUp(now time.Time, all []message) message {
-	sum := message{Alert: fleet.Alert{Type: fleet.AlertsMore, At: now.UTC().Truncate(time.Second)}, parts: all}
+	sum := message{Alert: fleet.Alert{Type: fleet.AlertsMore, At: now.UTC().Truncate(time.Second)}, parts: all, since: now}
 	var kinds []fleet.AlertType
 	names := make(map[fleet.AlertType][]string)
 	ids := sha256.New()

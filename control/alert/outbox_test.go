@@ -90,7 +90,7 @@ func TestSummaryNotDelivered(t *testing.T) {
 	}
 	o.add(noon, down("later"))
 	o.again(m)
-	o.forget(noon.Add(-Patience))
+	o.forget(noon)
 	o.withdraw([]fleet.Alert{reported})
 	if got := o.texts(noon.Add(time.Minute)); !slices.Equal(got, []string{"relay.down node n 0 1", "relay.down node later 0 1", "relay.up node n 0 1"}) {
 		t.Errorf("there is %q", got)
@@ -146,6 +146,27 @@ func TestOverflow(t *testing.T) {
 	if first, last := c.out.waiting[0], c.out.waiting[MaxQueue-1]; first.Region != "east" || last.Node != fmt.Sprint("edge", MaxQueue-3) || c.Counts().Dropped != 3 {
 		t.Errorf("from %s to %s after %d drops", first.Subject(), last.Subject(), c.Counts().Dropped)
 	}
+}
+
+// The lead moves on while the webhook is down for hours, and comes back.
+func TestAlertsOutlastALongOutage(t *testing.T) {
+	var deposed, mended atomic.Bool
+	receive(t, Config{Format: JSON, Leads: func() bool { return !deposed.Load() }}, func(w http.ResponseWriter, _ *http.Request) {
+		if !mended.Load() {
+			w.WriteHeader(http.StatusForbidden)
+		}
+	}, func(c *Channel) {
+		c.SendAll([]fleet.Alert{down("a"), down("b")})
+		time.Sleep(time.Hour)
+		deposed.Store(true)
+		time.Sleep(time.Hour)
+		deposed.Store(false)
+		mended.Store(true)
+		time.Sleep(time.Minute)
+		if got := c.Counts(); got.Sent != 2 || got.Dropped != 0 {
+			t.Errorf("counts %+v, want both sent", got)
+		}
+	})
 }
 
 // TestFollowers: an instance without the lead keeps its alerts. When it has to go on it sends

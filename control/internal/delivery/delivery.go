@@ -22,10 +22,14 @@ import (
 
 // Retries of a delivery.
 const (
-	MaxTries   = 20 // about a quarter of an hour
+	// RetryFor is the age up to which a message is tried again, however it fails.
+	RetryFor = 24 * time.Hour
+	// quickTries are the attempts that even an older message gets, at most lastWait apart. They take about a quarter of an hour.
+	quickTries = 20
 	firstWait  = time.Second
 	lastWait   = time.Minute
-	longestAsk = time.Hour // longest wait that Retry-After may request
+	slowWait   = 5 * time.Minute // between later attempts
+	longestAsk = time.Hour       // longest wait that Retry-After may request
 	timeout    = 10 * time.Second
 )
 
@@ -45,15 +49,17 @@ type Message struct {
 	Body   []byte
 }
 
-// Pause returns how long to wait after a number of attempts, the last of which failed with err. again is false if the
-// message is to be given up.
-func Pause(tries int, err error) (pause time.Duration, again bool) {
+// Pause returns how long to wait after a number of attempts, the last of which failed with err. age is that of the
+// message. again is false if it is to be given up.
+func Pause(tries int, age time.Duration, err error) (pause time.Duration, again bool) {
 	refused, _ := errors.AsType[*refusal](err)
 	switch {
-	case refused != nil && refused.final, tries >= MaxTries:
+	case refused != nil && refused.status == http.StatusGone, tries >= quickTries && age >= RetryFor:
 		return 0, false
 	case refused != nil && refused.after > 0:
 		return min(refused.after, longestAsk), true
+	case tries >= quickTries:
+		return slowWait, true
 	}
 	return backoff.After(tries, firstWait, lastWait), true
 }
@@ -64,7 +70,6 @@ func Answered(err error) bool { return errors.As(err, new(*refusal)) }
 // refusal is a response other than success.
 type refusal struct {
 	status int
-	final  bool          // retrying does not help
 	after  time.Duration // from Retry-After; 0 = absent
 }
 
@@ -89,15 +94,10 @@ func Post(ctx context.Context, client *http.Client, m Message) error {
 	}
 	defer func() { _ = resp.Body.Close() }()                      // it was only read
 	_, _ = io.Copy(io.Discard, io.LimitReader(resp.Body, 64<<10)) // so that the connection can be reused
-	switch code := resp.StatusCode; {
-	case code/100 == 2:
+	if resp.StatusCode/100 == 2 {
 		return nil
-	case code/100 == 5, code == http.StatusTooManyRequests, code == http.StatusRequestTimeout,
-		code == http.StatusNotFound: // as from a proxy while the receiver is being deployed
-		return &refusal{status: code, after: retryAfter(resp.Header.Get("Retry-After"), time.Now())}
-	default:
-		return &refusal{status: code, final: true}
 	}
+	return &refusal{status: resp.StatusCode, after: retryAfter(resp.Header.Get("Retry-After"), time.Now())}
 }
 
 // retryAfter reads seconds, possibly fractional as sent by Discord, or a date.

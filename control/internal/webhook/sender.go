@@ -184,13 +184,14 @@ func (s *Sender) work(ctx context.Context, w *worker, hook Hook, events []Event)
 
 // deliver tries until an event is accepted or given up, and reports whether one attempt settled it.
 func (s *Sender) deliver(ctx context.Context, w *worker, hook Hook, e Event) bool {
+	since := e.happened(time.Now())
 	for tries := 1; s.Sends(); tries++ {
 		err := delivery.Post(ctx, s.Client, delivery.Message{URL: hook.URL, ID: e.ID, Secret: hook.Secret, Body: []byte(e.Body)})
 		if err != nil && ctx.Err() != nil {
 			break
 		}
 		s.Tried(err == nil)
-		pause, again := delivery.Pause(tries, err)
+		pause, again := delivery.Pause(tries, time.Since(since), err)
 		settled := err == nil || !again
 		w.note(time.Now(), e, err, settled)
 		if settled {

@@ -16,6 +16,7 @@ import (
 	"github.com/moqmesh/moqmesh/control/internal/delivery"
 	"github.com/moqmesh/moqmesh/control/internal/store"
 	"github.com/moqmesh/moqmesh/control/internal/webhook"
+	"github.com/moqmesh/moqmesh/internal/controlapi/apitypes"
 	"github.com/moqmesh/moqmesh/internal/test/testtool"
 )
 
@@ -141,25 +142,46 @@ func TestEventsArriveInOrderAcrossOutagesAndRestarts(t *testing.T) {
 	})
 }
 
-// A receiver may answer 404 while it is being deployed.
-func TestNotFoundIsRetried(t *testing.T) {
+// A receiver may answer anything while it is being deployed or repaired.
+func TestEveryFailureIsRetriedForADay(t *testing.T) {
+	for _, status := range []int{302, 400, 401, 403, 404, 503} {
+		synctest.Test(t, func(t *testing.T) {
+			failure := fmt.Sprint("the webhook answered ", status, " ", http.StatusText(status))
+			r := newRig(t)
+			r.account("a", fmt.Sprint(status))
+			r.publishAt(time.Now().Add(-delivery.RetryFor+20*time.Minute), 1)
+			r.run()
+			time.Sleep(20 * time.Minute)
+			r.counts("a0", 1, 0, 0, failure)
+			time.Sleep(6 * time.Minute)
+			r.counts("a0", 0, 0, 1, failure)
+		})
+	}
+}
+
+// Events that have waited for more than a day, as while the API was down, still outlast a short failure.
+func TestOldEventsAreRetriedToo(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
-		const notFound = "the webhook answered 404 Not Found"
 		r := newRig(t)
-		r.account("a", "404")
-		r.publish(0, 1, "a")
+		r.account("a", "200")
+		r.down.Store(true)
+		r.publishAt(time.Now().Add(-2*delivery.RetryFor), 2)
 		r.run()
-		time.Sleep(14 * time.Minute)
-		r.counts("a0", 1, 0, 0, notFound)
-		time.Sleep(time.Minute)
-		r.counts("a0", 0, 0, 1, notFound)
-		if got := len(r.attempts("404")); got != 20 {
-			t.Errorf("%d attempts, want 20", got)
-		}
+		time.Sleep(20 * time.Minute)
+		r.down.Store(false)
+		time.Sleep(2 * time.Minute)
+		r.counts("a0", 0, 1, 1, unavailable)
 	})
 }
 
-func TestAnEventIsGivenUpAndADeletedWebhookLeftAlone(t *testing.T) {
+// publishAt queues events of the account "a" that happened at a time.
+func (r *rig) publishAt(at time.Time, count int) {
+	for range count {
+		r.must(r.store.NewWatch().Save(r.t.Context(), nil, webhook.NewEvent(apitypes.Event{Type: apitypes.WebhookTest, At: at, Scope: "a"})))
+	}
+}
+
+func TestADeletedWebhookIsLeftAlone(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		r := newRig(t)
 		r.account("a", "503", "500")
@@ -170,8 +192,8 @@ func TestAnEventIsGivenUpAndADeletedWebhookLeftAlone(t *testing.T) {
 		time.Sleep(2 * time.Second)
 		before := len(r.attempts("500"))
 		time.Sleep(25 * time.Minute)
-		if r.counts("a0", 0, 0, 1, unavailable); len(r.attempts("503")) != delivery.MaxTries || len(r.attempts("500")) != before {
-			t.Errorf("%d attempts, and %d after %d", len(r.attempts("503")), len(r.attempts("500")), before)
+		if r.counts("a0", 1, 0, 0, unavailable); len(r.attempts("500")) != before {
+			t.Errorf("%d attempts after %d", len(r.attempts("500")), before)
 		}
 	})
 }

@@ -48,6 +48,17 @@ func NewEvent(e apitypes.Event) Event {
 	return Event{Scope: e.Scope, ID: "msg_" + rand.Text(), Body: string(body)}
 }
 
+// happened returns the time in an event's body, or now if it has none or a later one.
+func (e Event) happened(now time.Time) time.Time {
+	var body struct {
+		At time.Time `json:"at"`
+	}
+	if json.Unmarshal([]byte(e.Body), &body) != nil || body.At.IsZero() || body.At.After(now) {
+		return now
+	}
+	return body.At
+}
+
 // Progress is what has become of the oldest events of a webhook.
 type Progress struct {
 	Outcomes []Outcome // in order
