@@ -116,3 +116,17 @@ func FuzzParseList(f *testing.F) {
 		}
 	})
 }
+
+func TestNumbersAsSpreadsheetsWriteThem(t *testing.T) {
+	for _, four := range []string{`4.0`, `"4"`, `" 4.00 "`} {
+		got, err := ParseList([]byte(strings.ReplaceAll(`[{"url": "https://a.example", "cost": N, "egress": N, "id": N}]`, "N", four)), "")
+		if want := (Entry{Key: "https://a.example/", Cost: Fixed(4), Egress: Fixed(4), ID: 4}); err != nil || got[0] != want {
+			t.Errorf("%s: %+v, %v, want %+v", four, got, err, want)
+		}
+	}
+	for _, wrong := range []string{`""`, `"null"`, `"4.5"`, `"four"`, `[4.0]`} {
+		if _, err := ParseList([]byte(`[{"url": "https://a.example", "cost": `+wrong+`}]`), ""); err == nil {
+			t.Errorf("the cost %s is accepted", wrong)
+		}
+	}
+}

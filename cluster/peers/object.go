@@ -8,6 +8,7 @@ import (
 	"maps"
 	"slices"
 
+	"github.com/moqmesh/moqmesh/internal/text"
 	"github.com/moqmesh/moqmesh/moq/wire"
 )
 
@@ -79,11 +80,11 @@ func (o *Object) setField(name string, value json.RawMessage) error {
 	case "token":
 		return field(name, value, &o.Token, "a string")
 	case "cost":
-		return field(name, value, &o.Cost, "a whole number, 0 or more")
+		return field(name, bareNumber(value), &o.Cost, "a whole number, 0 or more")
 	case "egress":
-		return field(name, value, &o.Egress, "a whole number, 0 or more")
+		return field(name, bareNumber(value), &o.Egress, "a whole number, 0 or more")
 	case "id":
-		return field(name, value, &o.ID, "a whole number")
+		return field(name, bareNumber(value), &o.ID, "a whole number")
 	case "upstream":
 		return field(name, value, &o.Upstream, "true or false")
 	case "capacity":
@@ -102,6 +103,11 @@ func (o *Object) setCapacity(value json.RawMessage) (err error) {
 		return fmt.Errorf("capacity: %w", err)
 	}
 	return nil
+}
+
+// bareNumber returns a whole number without quotes and without a decimal point, as in 4 for "4" and 4.0.
+func bareNumber(value json.RawMessage) json.RawMessage {
+	return json.RawMessage(text.Whole(string(bytes.Trim(value, `"`))))
 }
 
 func field(name string, value json.RawMessage, into any, want string) error {

@@ -146,7 +146,7 @@ func decodeText(t reflect.Type, s string) (reflect.Value, error) {
 	case t.Kind() == reflect.Bool || t == durationType || t == bytesType:
 		return decodeString(t, s)
 	case t.Kind() >= reflect.Int && t.Kind() <= reflect.Int64 && t != rateType:
-		n, err := strconv.ParseInt(text.Trim(s), 10, 64)
+		n, err := strconv.ParseInt(text.Whole(s), 10, 64)
 		if err != nil {
 			return reflect.Value{}, mismatch(t, s)
 		}
@@ -165,7 +165,7 @@ func decodeText(t reflect.Type, s string) (reflect.Value, error) {
 
 // decodeUint supports values above the range of int64.
 func decodeUint(t reflect.Type, s string) (reflect.Value, error) {
-	n, err := strconv.ParseUint(strings.TrimPrefix(text.Trim(s), "+"), 10, 64)
+	n, err := strconv.ParseUint(strings.TrimPrefix(text.Whole(s), "+"), 10, 64)
 	if err != nil || reflect.Zero(t).OverflowUint(n) {
 		return reflect.Value{}, mismatch(t, s)
 	}

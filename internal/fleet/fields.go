@@ -92,10 +92,7 @@ func (v value) number() (json.Number, bool) {
 		_, err := n.Float64()
 		ok = err == nil
 	}
-	if whole, zeros, point := strings.Cut(string(n), "."); point && strings.Trim(zeros, "0") == "" {
-		n = json.Number(whole)
-	}
-	return n, ok
+	return json.Number(text.Whole(string(n))), ok
 }
 
 // integer reads a whole number within bounds.

@@ -55,17 +55,15 @@ func (p *parser) currency(f fields) {
 // tariff returns t with the prices that an object gives.
 func (p *parser) tariff(f fields, of string, t tariff) tariff {
 	for key, price := range map[string]*float64{"viewers": &t.viewers, "within_region": &t.within, "between_regions": &t.between} {
-		if f.has(key) {
-			*price = p.price(f.values[key].value, name(of, key))
-		} else if f.values[key].kind == isNull {
-			p.warn(f.values[key].at, "%s is null, so the price is %v: write a number, or leave the key out", name(of, key), *price)
+		if m, written := f.values[key]; written { // null too, which is refused: an empty cell is no price
+			*price = p.price(m.value, name(of, key))
 		}
 	}
 	t.betweenStated = t.betweenStated || f.has("between_regions")
 	return t
 }
 
-// byRegion reads an object whose keys are regions, each at most once. Members that are null are left out.
+// byRegion reads an object whose keys are regions, each at most once.
 func (p *parser) byRegion(f fields, of, key string) (all []member) {
 	if !f.has(key) {
 		return nil
@@ -76,11 +74,8 @@ func (p *parser) byRegion(f fields, of, key string) (all []member) {
 		if seen[m.key] {
 			p.add(m.at, "%s: region %.64q twice", what, m.key)
 		}
-		if seen[m.key] = true; m.kind != isNull {
-			all = append(all, m)
-		} else {
-			p.warn(m.at, "%s: region %.64q is null, so the general prices apply: fill it in, or leave it out", what, m.key)
-		}
+		seen[m.key] = true
+		all = append(all, m)
 	}
 	return all
 }

@@ -40,7 +40,7 @@ func (p *parser) trees(f fields) {
 	if !f.has(pricesKey) {
 		p.add(f.at(treesKey), "%s needs %s", treesKey, pricesKey)
 	} else if free := p.file.unpriced(); len(free) > 0 {
-		p.warn(f.at(pricesKey), "%s: no between_regions for %s, so %s takes their links to be free: state it, even if it is 0",
+		p.add(f.at(pricesKey), "%s: no between_regions for %s, which %s needs: state it, even if it is 0",
 			pricesKey, strings.Join(free, ", "), treesKey)
 	}
 	if len(p.file.linkCosts) > 0 {

@@ -16,7 +16,7 @@ func withPrices(prices string) string {
 // The sender's region decides, and its most specific price wins.
 func TestPrices(t *testing.T) {
 	f, err := Parse([]byte(withPrices(`{"currency": "eur", "viewers": 0.08, "within_region": "0.01", "between_regions": 0.02,
-		"from": {"b": {"viewers": 0, "between_regions": 0.09, "to": {"c": 0.05, "a": null}}, "c": {"within_region": 0}}}`)))
+		"from": {"b": {"viewers": 0, "between_regions": 0.09, "to": {"c": 0.05}}, "c": {"within_region": 0}}}`)))
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -47,35 +47,23 @@ func TestPricesRefused(t *testing.T) {
 		`0.02`:              `prices_per_gb is a number, not an object (line 5, column 1)`,
 		`{"viewers": 1}`:    `no currency, such as "USD" or "EUR" (line 5, column 1)`,
 		`{"currency": "$"}`: `currency "$" is not a code of three letters`,
-		`{"currency": "USD", "viewers": "$0.08"}`:                `prices_per_gb: viewers is "$0.08"` + number + ` (line 5, column 32)`,
-		`{"currency": "USD", "viewers": -1}`:                     `viewers is "-1"` + number,
-		`{"currency": "USD", "viewers": "NaN"}`:                  `viewers is "NaN"` + number,
-		`{"currency": "USD", "viewers": 1e999}`:                  `viewers is "1e999"` + number,
-		`{"currency": "USD", "viewers": {"a": 1}}`:               `viewers is an object` + number,
-		`{"currency": "USD", "links": 1}`:                        `unknown key "links" in prices_per_gb, which has currency, viewers,`,
-		`{"currency": "USD", "from": {"x": {}}}`:                 `prices_per_gb: from: "x" is not a region`,
-		`{"currency": "USD", "from": {"a": {}, "a": {}}}`:        `region "a" twice`,
-		`{"currency": "USD", "from": {"a": {"to": {"a": 1}}}}`:   `from "a" to itself: use within_region`,
-		`{"currency": "USD", "from": {"a": {"to": {"b": "x"}}}}`: `from "a" to "b" is "x"` + number,
+		`{"currency": "USD", "viewers": "$0.08"}`:                 `prices_per_gb: viewers is "$0.08"` + number + ` (line 5, column 32)`,
+		`{"currency": "USD", "viewers": null}`:                    `viewers is null` + number,
+		`{"currency": "USD", "from": {"a": {"viewers": null}}}`:   `from "a": viewers is null` + number,
+		`{"currency": "USD", "from": {"a": {"to": {"b": null}}}}`: `from "a" to "b" is null` + number,
+		`{"currency": "USD", "from": {"a": null}}`:                `from "a" is null, not an object`,
+		`{"currency": "USD", "viewers": -1}`:                      `viewers is "-1"` + number,
+		`{"currency": "USD", "viewers": "NaN"}`:                   `viewers is "NaN"` + number,
+		`{"currency": "USD", "viewers": 1e999}`:                   `viewers is "1e999"` + number,
+		`{"currency": "USD", "viewers": {"a": 1}}`:                `viewers is an object` + number,
+		`{"currency": "USD", "links": 1}`:                         `unknown key "links" in prices_per_gb, which has currency, viewers,`,
+		`{"currency": "USD", "from": {"x": {}}}`:                  `prices_per_gb: from: "x" is not a region`,
+		`{"currency": "USD", "from": {"a": {}, "a": {}}}`:         `region "a" twice`,
+		`{"currency": "USD", "from": {"a": {"to": {"a": 1}}}}`:    `from "a" to itself: use within_region`,
+		`{"currency": "USD", "from": {"a": {"to": {"b": "x"}}}}`:  `from "a" to "b" is "x"` + number,
 	} {
 		if _, err := Parse([]byte(withPrices(prices))); err == nil || !strings.Contains(err.Error(), want) || strings.Contains(err.Error(), "\n") {
 			t.Errorf("%s: %v, want only %s", prices, err, want)
-		}
-	}
-}
-
-func TestNullPriceWarns(t *testing.T) {
-	for prices, want := range map[string]string{
-		`"viewers": null`: "is null, so the price is 0:",
-		`"viewers": 0.08, "from": {"b": {"viewers": null}}`: "is null, so the price is 0.08:",
-		`"from": {"b": {"to": {"a": null}}}`:                `region "a" is null`,
-	} {
-		f, err := Parse([]byte(withPrices(`{"currency": "EUR", ` + prices + "}")))
-		if err != nil {
-			t.Fatal(err)
-		}
-		if len(f.Warnings) != 1 || !strings.Contains(f.Warnings[0].Text, want) {
-			t.Errorf("%s: warnings %v, want %q", prices, f.Warnings, want)
 		}
 	}
 }

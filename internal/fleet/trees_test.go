@@ -87,14 +87,11 @@ func TestLinksUnderAPlan(t *testing.T) {
 	}
 }
 
-func TestTreesWarnOfMissingPrices(t *testing.T) {
-	f, err := treeFile(`"cheapest_trees": true, "prices_per_gb": {"currency": "USD", "from": {"a": {"between_regions": 0},
+func TestTreesNeedAllPrices(t *testing.T) {
+	_, err := treeFile(`"cheapest_trees": true, "prices_per_gb": {"currency": "USD", "from": {"a": {"between_regions": 0},
 		"b": {"to": {"a": 1, "c": 1, "d": 1, "e": 1, "f": 1}}, "c": {"to": {"a": 1}}}}`)
-	if err != nil {
-		t.Fatal(err)
-	}
-	if len(f.Warnings) != 1 || !strings.Contains(f.Warnings[0].Text, "no between_regions for c, d, e, f,") {
-		t.Errorf("warnings %v, want one that names c to f", f.Warnings)
+	if err == nil || !strings.Contains(err.Error(), "no between_regions for c, d, e, f,") {
+		t.Errorf("got %v, want a refusal that names c to f", err)
 	}
 }
 

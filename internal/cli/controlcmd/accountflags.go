@@ -42,7 +42,7 @@ func (f limitFlag) Set(written string) error {
 
 func (f limitFlag) String() string { return "" }
 
-func wholeNumber(s string) (int64, error) { return strconv.ParseInt(text.Trim(s), 10, 64) }
+func wholeNumber(s string) (int64, error) { return strconv.ParseInt(text.Whole(s), 10, 64) }
 
 func byteCount(s string) (int64, error) {
 	n, err := config.ParseBytes(s)
