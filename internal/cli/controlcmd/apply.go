@@ -26,10 +26,9 @@ const applyAbout = `Creates and changes accounts and streams until they are what
   public = true
   keys = ["camera 1"]
 
-Accounts are found by name and streams by namespace. An omitted limit means no limit,
-and public, protected, one_viewer_per_seat, record, rewind and transcode default to false.
-An account stays suspended, or active, unless the file sets suspended. New keys are
-printed once.
+Accounts are found by name and streams by namespace. Whatever the file omits stays as it
+is, unless --prune is given. Even then, suspended and hls_access change only if the
+file sets them. New keys are printed once.
 `
 
 // maxExtra is how many things are listed that the file lacks.
@@ -39,7 +38,7 @@ const maxExtra = 20
 func applyMain(ctx context.Context, args []string, std cli.Streams) int {
 	c := newCall("moqmesh apply", "FILE", applyAbout)
 	dry := c.flags.Bool("dry-run", false, "only show what would change")
-	prune := c.flags.Bool("prune", false, "delete accounts, streams and stream keys that the file does not list")
+	prune := c.flags.Bool("prune", false, "delete accounts, streams and stream keys that the file does not list, and reset the fields that it omits")
 	dir := c.flags.String("keys-dir", "", "write each new key to a file in `DIR` that only you can read, and do not print it")
 	return c.run(args, std, 1, func(api *controlapi.Client, rest []string) error {
 		want, err := readWanted(rest[0], std.In)

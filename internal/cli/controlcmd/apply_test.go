@@ -80,13 +80,40 @@ func TestApply(t *testing.T) {
 		t.Fatal(err)
 	}
 	file = json
-	out := apply("", `~ account "Example TV": max_viewers 50 -> 60`, `+ key "camera 2"`, "region east -> none", "3 changes made", `stream "demo/other" of "Example TV" is not in the file`, `account "Second"`)
+	out := apply("", `~ account "Example TV": max_viewers 50 -> 60`, `+ key "camera 2"`, "2 changes made", `stream "demo/other" of "Example TV" is not in the file`, `account "Second"`)
 	if strings.Count(out, "    sk_") != 1 {
 		t.Errorf("the new key is not printed once:\n%s", out)
 	}
-	apply("|--prune", `- stream "demo/other"`, `- key "camera 1"`, `- account "Second"`, "4 changes made")
+	apply("|--prune", `- stream "demo/other"`, `- key "camera 1"`, `- account "Second"`, "region east -> none", "5 changes made")
 	if out := apply("|--prune", "Nothing to change."); strings.Contains(out, "--prune") {
 		t.Errorf("left over:\n%s", out)
+	}
+}
+
+func TestApplyKeepsOmittedFields(t *testing.T) {
+	api, key := startControl(t)
+	c, file := controlTool{t, api, key}, filepath.Join(t.TempDir(), "accounts.toml")
+	apply := func(flags, account, stream string) string {
+		t.Helper()
+		if err := os.WriteFile(file, []byte("accounts = [{name = 'A', "+account+"streams = [{"+stream+"namespace = 'cam'}]}]"), 0o600); err != nil {
+			t.Fatal(err)
+		}
+		return c.do("apply|" + file + flags)
+	}
+	apply("", "max_month_bytes = 9, max_recording_age_s = 60.0, one_viewer_per_seat = true, over_limit = 'cut_off', ",
+		"seats = 3, record = true, rewind = true, transcode = true, region = 'east', ")
+	if got, want := apply("", "max_viewers = 5, ", ""), "~ account \"A\": max_viewers - -> 5\n1 change made.\n"; got != want {
+		t.Errorf("adding a field: %q, want %q", got, want)
+	}
+	if got := apply("", "", "rewind = false, "); !strings.Contains(got, ": rewind true -> false\n1 change made") {
+		t.Errorf("switching a field off: %s", got)
+	}
+	got := apply("|--prune", "", "")
+	for _, want := range []string{"max_month_bytes 9 -> -", "max_recording_age_s 60 -> -", "one_viewer_per_seat true -> false", "cut_off -> refuse", "seats 3 -> -",
+		"record true -> false", "transcode true -> false", "region east -> none"} {
+		if !strings.Contains(got, want) {
+			t.Errorf("--prune lacks %q:\n%s", want, got)
+		}
 	}
 }
 

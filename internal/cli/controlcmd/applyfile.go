@@ -25,19 +25,19 @@ import (
 	"github.com/moqmesh/moqmesh/token"
 )
 
-// wanted is a file of accounts and streams. What a file leaves out has no limit and is not public.
+// wanted is a file of accounts and streams. Fields that it omits are nil or empty.
 type wanted struct {
 	Accounts []wantedAccount `toml:"accounts" json:"accounts"`
 }
 
 type wantedAccount struct {
-	Name          string         `toml:"name" json:"name"`           // by which the account is found
-	Suspended     *bool          `toml:"suspended" json:"suspended"` // nil = as it is
+	Name          string         `toml:"name" json:"name"` // by which the account is found
+	Suspended     *bool          `toml:"suspended" json:"suspended"`
 	MaxStreams    *countValue    `toml:"max_streams" json:"max_streams"`
 	MaxViewers    *countValue    `toml:"max_viewers" json:"max_viewers"`
 	MaxMonthBytes *sizeValue     `toml:"max_month_bytes" json:"max_month_bytes"`
-	OneViewer     bool           `toml:"one_viewer_per_seat" json:"one_viewer_per_seat"`
-	OverLimit     string         `toml:"over_limit" json:"over_limit"` // "" = refuse
+	OneViewer     *bool          `toml:"one_viewer_per_seat" json:"one_viewer_per_seat"`
+	OverLimit     string         `toml:"over_limit" json:"over_limit"`
 	Streams       []wantedStream `toml:"streams" json:"streams"`
 
 	MaxRecordingBytes *sizeValue  `toml:"max_recording_bytes" json:"max_recording_bytes"`
@@ -51,15 +51,15 @@ type wantedStream struct {
 	Namespace string      `toml:"namespace" json:"namespace"`
 	Seats     *countValue `toml:"seats" json:"seats"`
 	TurnS     *countValue `toml:"turn_s" json:"turn_s"`
-	Public    bool        `toml:"public" json:"public"`
-	Protected bool        `toml:"protected" json:"protected"`
-	OneViewer bool        `toml:"one_viewer_per_seat" json:"one_viewer_per_seat"`
-	Record    bool        `toml:"record" json:"record"`
-	Rewind    bool        `toml:"rewind" json:"rewind"`
-	Transcode bool        `toml:"transcode" json:"transcode"`
-	Region    string      `toml:"region" json:"region"`
-	HLSAccess string      `toml:"hls_access" json:"hls_access"` // "" = as it is
-	Keys      []string    `toml:"keys" json:"keys"`             // names of stream keys
+	Public    *bool       `toml:"public" json:"public"`
+	Protected *bool       `toml:"protected" json:"protected"`
+	OneViewer *bool       `toml:"one_viewer_per_seat" json:"one_viewer_per_seat"`
+	Record    *bool       `toml:"record" json:"record"`
+	Rewind    *bool       `toml:"rewind" json:"rewind"`
+	Transcode *bool       `toml:"transcode" json:"transcode"`
+	Region    *string     `toml:"region" json:"region"`
+	HLSAccess string      `toml:"hls_access" json:"hls_access"`
+	Keys      []string    `toml:"keys" json:"keys"` // names of stream keys
 }
 
 // wantedFields are all names in such a file.
@@ -253,11 +253,13 @@ func (v *wanted) check() error {
 			wrong("account %q: listed twice", a.Name)
 		}
 		names = append(names, a.Name)
-		action, err := parseOverLimit(cmp.Or(a.OverLimit, "refuse"))
-		if err != nil {
-			wrong("account %q: over_limit: found %q, %v", a.Name, a.OverLimit, err)
+		if a.OverLimit != "" {
+			action, err := parseOverLimit(a.OverLimit)
+			if err != nil {
+				wrong("account %q: over_limit: found %q, %v", a.Name, a.OverLimit, err)
+			}
+			a.OverLimit = action
 		}
-		a.OverLimit = action
 		for field, n := range map[string]*int64{"max_streams": (*int64)(a.MaxStreams), "max_viewers": (*int64)(a.MaxViewers), "max_transcoded_streams": (*int64)(a.MaxTranscoded), "max_month_bytes": (*int64)(a.MaxMonthBytes),
 			"max_broadcasts": (*int64)(a.MaxBroadcasts), "max_publish_bps": (*int64)(a.MaxPublishBPS)} {
 			if n != nil && *n < 0 {
@@ -276,7 +278,7 @@ func (v *wanted) check() error {
 		if n := a.MaxRecordingAgeS; n != nil && (*n < apitypes.MinRecordingAge || *n > apitypes.MaxRecordingAge) {
 			wrong("account %q: max_recording_age_s is less than a minute, or more than a hundred years", a.Name)
 		}
-		transcoded := slices.DeleteFunc(slices.Clone(a.Streams), func(s wantedStream) bool { return !s.Transcode })
+		transcoded := slices.DeleteFunc(slices.Clone(a.Streams), func(s wantedStream) bool { return !s.transcodes() })
 		if a.MaxTranscoded != nil && countValue(len(transcoded)) > max(*a.MaxTranscoded, 0) {
 			wrong("account %q: %d streams with transcode are more than its max_transcoded_streams", a.Name, len(transcoded))
 		}

@@ -47,7 +47,7 @@ func (s step) String() string {
 }
 
 // plan returns the steps from what there is to what a file wants. What only the API has is deleted with prune, and else
-// returned as extra.
+// returned as extra. Fields that the file omits are reset with prune, and else kept.
 func plan(want *wanted, have []existing, prune bool) (steps []step, extra []string, err error) {
 	drop := func(s step) {
 		if s.sign = "-"; prune {
@@ -68,7 +68,7 @@ func plan(want *wanted, have []existing, prune bool) (steps []step, extra []stri
 		if len(scopes) > 1 {
 			return nil, nil, fmt.Errorf("several accounts are called %q: rename all but one of %s with \"moqmesh account change\"", a.Name, strings.Join(scopes, ", "))
 		}
-		steps = append(append(steps, a.stopTranscoding(had, prune)...), a.steps(had)...)
+		steps = append(append(steps, a.stopTranscoding(had, prune)...), a.steps(had, prune)...)
 		if had == nil {
 			had = new(existing)
 		}
@@ -85,7 +85,7 @@ func plan(want *wanted, have []existing, prune bool) (steps []step, extra []stri
 			}
 		}
 		for _, s := range a.Streams {
-			steps = append(steps, s.steps(a.Name, had)...)
+			steps = append(steps, s.steps(a.Name, had, prune)...)
 		}
 	}
 	for _, a := range have {
@@ -104,9 +104,13 @@ func (a wantedAccount) stopTranscoding(had *existing, prune bool) (steps []step)
 			continue
 		}
 		i := slices.IndexFunc(a.Streams, func(w wantedStream) bool { return w.Namespace == s.Namespace })
-		if i < 0 && prune && a.MaxTranscoded != nil || i >= 0 && !a.Streams[i].Transcode {
-			d := difference{body: body{}}
-			d.flag("transcode", true, false)
+		d := difference{body: body{}, reset: prune}
+		if i >= 0 {
+			d.flag("transcode", true, a.Streams[i].Transcode)
+		} else if a.MaxTranscoded != nil {
+			d.flag("transcode", true, nil)
+		}
+		if len(d.body) > 0 {
 			steps = append(steps, step{
 				sign: "~", what: streamOf(s.Namespace, a.Name), method: http.MethodPatch, path: "/v1/streams/" + url.PathEscape(s.ID), body: d.body, from: d.from,
 			})
@@ -121,11 +125,19 @@ func streamOf(namespace, account string) string {
 
 // difference collects the fields in which something differs.
 type difference struct {
-	body body
-	from []string
+	reset bool // a field that is not wanted, which is nil, goes back to its default
+	body  body
+	from  []string
 }
 
 func (d *difference) limit(field string, had, want *int64) {
+	if want != nil || d.reset {
+		d.setLimit(field, had, want)
+	}
+}
+
+// setLimit is limit where nil means no limit.
+func (d *difference) setLimit(field string, had, want *int64) {
 	if number(had) != number(want) {
 		d.body[field] = nil
 		if want != nil {
@@ -135,10 +147,10 @@ func (d *difference) limit(field string, had, want *int64) {
 	}
 }
 
-func (d *difference) flag(field string, had, want bool) {
-	if had != want {
-		d.body[field] = want
-		d.from = append(d.from, fmt.Sprintf("%s %v -> %v", field, had, want))
+func (d *difference) flag(field string, had bool, want *bool) {
+	if on := want != nil && *want; (want != nil || d.reset) && had != on {
+		d.body[field] = on
+		d.from = append(d.from, fmt.Sprintf("%s %v -> %v", field, had, on))
 	}
 }
 
@@ -151,10 +163,12 @@ func (d *difference) choice(field, had, want string) {
 
 // transcodes reports whether the file wants a transcoded stream for the account, and so permits it to transcode.
 func (a wantedAccount) transcodes() bool {
-	return slices.ContainsFunc(a.Streams, func(s wantedStream) bool { return s.Transcode })
+	return slices.ContainsFunc(a.Streams, wantedStream.transcodes)
 }
 
-func (a wantedAccount) steps(had *existing) (steps []step) {
+func (w wantedStream) transcodes() bool { return w.Transcode != nil && *w.Transcode }
+
+func (a wantedAccount) steps(had *existing, prune bool) (steps []step) {
 	s := step{what: fmt.Sprintf("account %q", a.Name), account: a.Name}
 	if had == nil {
 		s.sign, s.method, s.path, s.secret = "+", http.MethodPost, "/v1/accounts", keyFileName(a.Name)
@@ -166,21 +180,25 @@ func (a wantedAccount) steps(had *existing) (steps []step) {
 		had = new(existing)
 		s.secret = ""
 	}
-	d := difference{body: body{}}
+	d := difference{body: body{}, reset: prune}
 	d.limit("max_streams", had.MaxStreams, (*int64)(a.MaxStreams))
 	d.limit("max_viewers", had.MaxViewers, (*int64)(a.MaxViewers))
 	d.limit("max_month_bytes", had.MaxMonthBytes, (*int64)(a.MaxMonthBytes))
 	d.limit("max_recording_bytes", had.MaxRecordingBytes, (*int64)(a.MaxRecordingBytes))
 	d.limit("max_recording_age_s", had.MaxRecordingAgeS, (*int64)(a.MaxRecordingAgeS))
-	if forbidden := had.MaxTranscoded != nil && *had.MaxTranscoded == 0; !forbidden || a.MaxTranscoded != nil || a.transcodes() {
+	if forbidden := had.MaxTranscoded != nil && *had.MaxTranscoded == 0; !forbidden || a.MaxTranscoded != nil {
 		d.limit("max_transcoded_streams", had.MaxTranscoded, (*int64)(a.MaxTranscoded))
+	} else if a.transcodes() {
+		d.setLimit("max_transcoded_streams", had.MaxTranscoded, nil)
 	}
 	d.limit("max_broadcasts", had.MaxBroadcasts, (*int64)(a.MaxBroadcasts))
 	d.limit("max_publish_bps", had.MaxPublishBPS, (*int64)(a.MaxPublishBPS))
 	d.flag("one_viewer_per_seat", had.OneViewer, a.OneViewer)
-	d.choice("over_limit", cmp.Or(had.OverLimit, "refuse"), a.OverLimit)
+	if a.OverLimit != "" || prune {
+		d.choice("over_limit", cmp.Or(had.OverLimit, "refuse"), cmp.Or(a.OverLimit, "refuse"))
+	}
 	if a.Suspended != nil {
-		d.flag("suspended", had.Suspended != nil, *a.Suspended)
+		d.flag("suspended", had.Suspended != nil, a.Suspended)
 	}
 	if len(d.from) > 0 {
 		s.sign, s.method, s.path, s.body, s.from = "~", http.MethodPatch, "/v1/accounts/{account}", d.body, d.from
@@ -189,13 +207,13 @@ func (a wantedAccount) steps(had *existing) (steps []step) {
 	return steps
 }
 
-func (w wantedStream) steps(account string, of *existing) (steps []step) {
+func (w wantedStream) steps(account string, of *existing, prune bool) (steps []step) {
 	s := step{what: streamOf(w.Namespace, account), account: account, stream: w.Namespace}
 	var had *existingStream
 	if i := slices.IndexFunc(of.streams, func(v existingStream) bool { return v.Namespace == w.Namespace }); i >= 0 {
 		had = &of.streams[i]
 	}
-	d := difference{body: body{}}
+	d := difference{body: body{}, reset: prune}
 	if had == nil {
 		had = new(existingStream)
 		d.body["namespace"] = w.Namespace
@@ -210,8 +228,12 @@ func (w wantedStream) steps(account string, of *existing) (steps []step) {
 	d.flag("one_viewer_per_seat", had.OneViewer, w.OneViewer)
 	d.flag("record", had.Record, w.Record)
 	d.flag("rewind", had.Rewind, w.Rewind)
-	d.flag("transcode", had.Transcode && w.Transcode, w.Transcode) // switching it off is an earlier step
-	d.choice("region", had.Region, w.Region)
+	if w.transcodes() { // switching it off is an earlier step
+		d.flag("transcode", had.Transcode, w.Transcode)
+	}
+	if w.Region != nil || prune {
+		d.choice("region", had.Region, *cmp.Or(w.Region, new("")))
+	}
 	d.choice("hls_access", had.HLSAccess, cmp.Or(w.HLSAccess, had.HLSAccess))
 	if len(d.body) > 0 {
 		s.body, s.from = d.body, d.from
