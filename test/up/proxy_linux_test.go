@@ -3,12 +3,17 @@
 package up
 
 import (
+	"crypto/tls"
+	"crypto/x509"
 	"encoding/json"
+	"errors"
 	"fmt"
 	"net/http"
+	"os"
 	"os/exec"
 	"regexp"
 	"strings"
+	"sync"
 	"testing"
 	"time"
 
@@ -74,7 +79,7 @@ func testProxyRecipe(t *testing.T, configure func(*namedSite, *testnet.Host) *ex
 	m := s.newServer(recipeBlock(t, "toml /var/lib/moqmesh-up/up.toml") + recipeBlock(t, "toml"))
 	s.launch(host, m, "up")
 	m.AwaitLog(t, "start the proxy")
-	testproc.Start(t, "proxy", proxy)
+	front := testproc.Start(t, "proxy", proxy)
 	s.awaitReady(m)
 	if want := "https://" + liveName + "/"; m.API != want || m.Relay != want {
 		t.Errorf("the API is at %s and the relay at %s, want both at %s", m.API, m.Relay, want)
@@ -88,6 +93,8 @@ func testProxyRecipe(t *testing.T, configure func(*namedSite, *testnet.Host) *ex
 	s.downloadClip(m)
 	encoder.Stop()
 	s.publishOverWHIP(m)
+
+	s.wantUnfinishedBodyRefused()
 
 	guess := func(from *testnet.Host) int {
 		status, _ := s.request(from, "GET", m.API+"v1/streams", "", "Authorization", "Bearer ak_wrong")
@@ -103,9 +110,39 @@ func testProxyRecipe(t *testing.T, configure func(*namedSite, *testnet.Host) *ex
 	}
 
 	testproc.Terminate(t, m.Process)
+	const secret = "a-token-of-the-test"
+	if status, _ := s.request(s.desk, "GET", m.API+"t/"+secret+"/index.m3u8?jwt="+secret, "", "Referer", m.API+secret); status != http.StatusBadGateway {
+		t.Errorf("without the server the status is %d, want 502", status)
+	}
+	front.Stop()
+	if log := golden.Read(t, front.LogPath); strings.Contains(log, secret) {
+		t.Errorf("the proxy has logged a token:\n%s", log)
+	}
 	wantViewerAddresses(t, m, "relay", "hls", "archive")
 	if log := golden.Read(t, m.dir+"/logs/ingest.log"); !regexp.MustCompile(`whip.*` + deskAddr + `|` + deskAddr + `.*whip`).MatchString(log) {
 		t.Errorf("the ingest's log lacks the address of the WHIP encoder:\n%s", log)
+	}
+}
+
+// wantUnfinishedBodyRefused begins uploads without a key, and never finishes them. A proxy that stores bodies would wait for the rest.
+func (s *namedSite) wantUnfinishedBodyRefused() {
+	t := s.t
+	roots := x509.NewCertPool()
+	roots.AppendCertsFromPEM([]byte(s.roots))
+	for _, size := range []int{8 << 20, 1 << 30} {
+		raw, err := s.desk.Dial(t.Context(), "tcp", liveAddr+":443")
+		must(t, err)
+		conn := tls.Client(raw, &tls.Config{RootCAs: roots, ServerName: liveName})
+		must(t, conn.SetDeadline(time.Now().Add(testproc.Timeout)))
+		_, err = fmt.Fprintf(conn, "POST /v1/fleet/upload HTTP/1.1\r\nHost: %s\r\nContent-Length: %d\r\n\r\n", liveName, size)
+		must(t, err)
+		var sending sync.WaitGroup
+		sending.Go(func() { _, _ = conn.Write(make([]byte, 7<<20)) }) // the refusal may interrupt it
+		if _, err := conn.Read(make([]byte, 1)); errors.Is(err, os.ErrDeadlineExceeded) {
+			t.Errorf("the proxy waits for all of a body of %d bytes", size)
+		}
+		must(t, raw.Close())
+		sending.Wait()
 	}
 }
 
