@@ -17,6 +17,7 @@
 // It connects to all relays of the list at once, or to as many as the API says, and plays from the first
 // that answers; the others are timed, so that the next is known when this one dies, fills up or leaves. A session that is replaced
 // while it still works goes on until the next one has brought a frame. A new token needs no new session if the player sets link.renew.
+// A renewal never moves a viewer: the list that comes with it is for when the relay in use fails.
 
 import { clock } from "./chooser/clock.js";
 import { claims, isFinal, renewIn, retryIn } from "./chooser/credential.js";
@@ -104,6 +105,7 @@ export class Chooser extends EventTarget {
   #refusal = /** @type {Error | null} */ (null); // by which the API took the seat; another is to be had
   #renewing = /** @type {Promise<void> | null} */ (null);
   #shown = /** @type {Link | null} */ (null); // that the last relay event was about
+  #unlistedHashes = /** @type {string[]} */ ([]); // of certificates, from the last list that had the relay in use
   #presenting = /** @type {WeakSet<Link>} */ (new WeakSet()); // whose relay has not answered a new token yet
   #declined = /** @type {WeakMap<Link, string>} */ (new WeakMap()); // the token that the relay has not taken in that session
   #quit = new AbortController();
@@ -173,13 +175,17 @@ export class Chooser extends EventTarget {
 
   get #how() {
     const { token, relay_cert_sha256 = "" } = this.#descriptor;
-    return { token, hashes: relay_cert_sha256.split(",").filter(Boolean), webSocket: this.#options.webSocket };
+    const hashes = new Set([...relay_cert_sha256.split(",").filter(Boolean), ...this.#unlistedHashes]);
+    return { token, hashes: [...hashes], webSocket: this.#options.webSocket };
   }
 
   /** @param {Descriptor} descriptor */
   #take(descriptor) {
+    const current = this.#shown?.relay, lists = (/** @type {Descriptor} */ d) => d.relays.some(({ url }) => url === current?.url);
+    if (lists(descriptor) || !descriptor.relay_cert_sha256) this.#unlistedHashes = [];
+    else if (lists(this.#descriptor)) this.#unlistedHashes = this.#descriptor.relay_cert_sha256?.split(",") ?? [];
     this.#descriptor = descriptor;
-    this.#relays.replace(descriptor.relays, descriptor.steering);
+    this.#relays.replace(descriptor.relays, descriptor.steering, current);
     this.#listedAt = this.#seen = this.#now();
     this.#away = false;
     this.#refusal = null;
@@ -218,7 +224,7 @@ export class Chooser extends EventTarget {
         await (this.#renewing ?? clock.sleep(this.#renewAt - this.#now(), quit));
         continue;
       }
-      const same = this.#shown && !this.#move.failover ? this.#relays.stay(this.#now(), this.#shown.relay) : undefined;
+      const same = this.#shown && !this.#move.failover ? { relay: this.#shown.relay } : undefined;
       const choice = this.#first ?? same ?? this.#relays.next(this.#now(), clock.random());
       if ("relay" in choice) {
         const link = await this.#open(choice.relay);
@@ -307,12 +313,11 @@ export class Chooser extends EventTarget {
   }
 
   /** Presents the new token in a link's session. Returns false if it takes a new session, because the relay does not accept
-   * the token there, or the API's new list calls for another relay. @param {Link} link */
+   * the token there. @param {Link} link */
   #present(link) {
     const { token } = this.#descriptor;
     if (this.#presenting.has(link)) return true;
     if (!token || !link.renew || this.#declined.get(link) === token) return false;
-    if (this.#options.api && !this.#relays.keeps(this.#now(), link.relay)) return false;
     this.#presenting.add(link);
     link.renew(token).then(() => { link.token = token; }, () => this.#declined.set(link, token)).then(() => this.#presenting.delete(link));
     return true;
@@ -404,7 +409,7 @@ export class Chooser extends EventTarget {
       this.#take(descriptor);
       this.#tell("token", { token: this.#descriptor.token });
       const { relays, ahead } = this.#descriptor, unknown = this.#relays.unmeasured(relays.slice(0, ahead));
-      if (unknown.length > 0) this.#probe(unknown, false);
+      if (unknown.length > 0 && this.#links.every((link) => link.ended.aborted)) this.#probe(unknown, false);
     } catch (err) {
       if (token !== this.#descriptor.token) return this.#scheduleRenewal();
       if (!GONE.includes(err.status)) return this.#askAgain();

@@ -148,3 +148,20 @@ func TestAffinityAfterALoss(t *testing.T) {
 		}
 	}
 }
+
+func TestViewersWhoRenewTogetherGetDifferentEdges(t *testing.T) {
+	c := newCrowd(t, Regions, 4, func() float64 { return 0.01 })
+	c.file.Affinity = false
+	forNewcomers, listed := c.Offer(begin).Relays, make(map[string]int)
+	for range 100 {
+		for _, r := range c.OfferAgain(begin, selection.Viewer{}, "st_a", nil).Relays {
+			listed[r.ID]++
+		}
+	}
+	if want := "map[e0:50 e1:50 e2:50 e3:50]"; fmt.Sprint(listed) != want {
+		t.Errorf("listed are %v, want %s", listed, want)
+	}
+	if got := c.Offer(begin).Relays; !slices.Equal(got, forNewcomers) {
+		t.Errorf("a new viewer gets %v after the renewals, and got %v before", got, forNewcomers)
+	}
+}

@@ -30,6 +30,7 @@ type node struct {
 	starting   time.Time                      // until then its relay may still be starting
 	spent      bool                           // that time was granted, and the relay has not answered since
 	pressed    bool                           // CPU or memory is above its limit
+	renewed    int                            // viewers to whom it was offered with a renewed token since the last heartbeat
 	seated     int                            // viewers sent there since the last heartbeat
 	arrivals   arrivals                       // with affinity
 	troubled   time.Time                      // since when the relay lacks a link; zero = it has them
@@ -84,7 +85,7 @@ func (n *node) take(now, deadline time.Time, b heartbeat.Beat) bool {
 	case first && !n.spent, b.Restarting && n.beat.RelayOK:
 		n.spent, n.starting = true, now.Add(StartGrace)
 	}
-	n.beat, n.links, n.seated = b, linksOf(b), 0
+	n.beat, n.links, n.seated, n.renewed = b, linksOf(b), 0, 0
 	n.arrivals.heartbeat()
 	n.pressed = n.applyLoadRule()
 	if n.trouble() == "" {

@@ -95,8 +95,29 @@ func (s *offers) OfferStream(now time.Time, v selection.Viewer, stream string) s
 }
 
 // OfferFor is OfferStream with prices that include the copies which the stream would need. With a nil demand they do not.
-func (s *offers) OfferFor(now time.Time, v selection.Viewer, stream string, d *Demand) (offer selection.Offer) {
+func (s *offers) OfferFor(now time.Time, v selection.Viewer, stream string, d *Demand) selection.Offer {
+	return s.offerAmong(now, s.Regions(), v, stream, d)
+}
+
+// OfferAgain is OfferFor with a renewed token. The viewer stays where it is, and needs the list when its edge fails. Viewers who
+// renew together get different edges, so that they do not all move to the same ones. The lists of new viewers are not affected.
+func (s *offers) OfferAgain(now time.Time, v selection.Viewer, stream string, d *Demand) selection.Offer {
 	regions := s.Regions()
+	for _, r := range regions {
+		for i, e := range r.Edges {
+			r.Edges[i].Seated += s.nodes[e.ID].renewed
+		}
+	}
+	offer := s.offerAmong(now, regions, v, stream, d)
+	if !s.file.Affinity { // which wants the viewers of a stream to get the same edges
+		for _, r := range offer.Relays {
+			s.nodes[r.ID].renewed++
+		}
+	}
+	return offer
+}
+
+func (s *offers) offerAmong(now time.Time, regions []selection.Region, v selection.Viewer, stream string, d *Demand) (offer selection.Offer) {
 	gathers := s.file.Affinity && stream != ""
 	if gathers {
 		for _, r := range regions {

@@ -7,8 +7,9 @@ import { allowance } from "./steering.js";
  * @typedef {{ url: string, region?: string, id?: string, tier?: number }} Relay */
 
 /** What is known of one.
- * @typedef {{ relay: Relay, rtt: number | null, lost: number | null, full: boolean, until: number }} Entry
- *   rtt: to it, null = it did not answer; lost: when it broke off; until: not to be asked before */
+ * @typedef {{ relay: Relay, rtt: number | null, likely: number | null, lost: number | null, full: boolean, until: number }} Entry
+ *   rtt: to it, null = it did not answer; likely: the round trip to its region, if it came with a newer list;
+ *   lost: when it broke off; until: not to be asked before */
 
 /** How long a relay that broke off stays behind those that did not. */
 const GRUDGE = 60_000;
@@ -19,6 +20,7 @@ const FULL = 2000, UNREACHABLE = 500, LONGEST = 16_000;
 /** The relays of a list: their order by round trip, and which are full or dead. */
 export class Relays {
   #all = /** @type {Entry[]} */ ([]); // in the API's order
+  #unlisted = /** @type {Entry[]} */ ([]); // the relay in use, if the list does not have it
   #rounds = 0; // waits since a relay served
   #retry = FULL; // what the relays ask for
   #steering = /** @type {import("./steering.js").Steering | undefined} */ (undefined);
@@ -29,12 +31,14 @@ export class Relays {
   }
 
   /** Takes a newer list; what is known of relays on both stays. @param {Relay[]} relays
-   * @param {import("./steering.js").Steering} [steering] */
-  replace(relays, steering) {
+   * @param {import("./steering.js").Steering} [steering] @param {Relay} [current] the relay in use, whose round trip stays known */
+  replace(relays, steering, current) {
+    const known = [...this.#all, ...this.#unlisted];
     this.#steering = steering;
     this.#all = relays.map((relay) => ({
-      rtt: null, lost: null, full: false, until: 0, ...this.#all.find((e) => e.relay.url === relay.url), relay,
+      rtt: null, likely: roundTripTo(relay.region, known), lost: null, full: false, until: 0, ...known.find((e) => e.relay.url === relay.url), relay,
     }));
+    this.#unlisted = known.filter((e) => e.relay.url === current?.url && !relays.some(({ url }) => url === current.url));
   }
 
   /** Those whose round trip is not known. @param {Relay[]} relays */
@@ -44,7 +48,7 @@ export class Relays {
 
   /** Round trips by URL, in milliseconds. @returns {Record<string, number>} */
   get rtt() {
-    return Object.fromEntries(this.#all.filter((e) => e.rtt !== null).map((e) => [e.relay.url, e.rtt]));
+    return Object.fromEntries([...this.#all, ...this.#unlisted].filter((e) => e.rtt !== null).map((e) => [e.relay.url, e.rtt]));
   }
 
   /** @param {Relay} relay @param {number} rtt in milliseconds */
@@ -74,19 +78,6 @@ export class Relays {
     this.#change(relay, { lost: null, full: false, until: 0 });
   }
 
-  /** Where a viewer continues after a renewal, if the API steers: at the same relay, or else in its region.
-   * @param {number} now @param {Relay} current @returns {{ relay: Relay } | undefined} */
-  stay(now, current) {
-    const open = this.#steering ? this.#order(now).filter((e) => e.until <= now) : [];
-    return open.find((e) => e.relay.url === current.url) ?? open.find((e) => e.relay.region === current.region);
-  }
-
-  /** Whether a viewer would choose its relay again after a renewal. @param {number} now @param {Relay} current */
-  keeps(now, current) {
-    const choice = this.stay(now, current) ?? this.#order(now).find((e) => e.until <= now);
-    return !choice || choice.relay.url === current.url;
-  }
-
   /** The best relay that may be asked now, or how long to wait until one may.
    * @param {number} now
    * @param {number} [random] from 0 to 1: makes the wait for relays that cannot be reached half as long, up to half as long again.
@@ -108,16 +99,27 @@ export class Relays {
     const broke = (e) => e.lost !== null && now - e.lost < GRUDGE;
     const good = this.#all.filter((e) => !broke(e));
     return [
-      ...nearestFirst(good.filter((e) => e.rtt !== null), this.#steering),
-      ...good.filter((e) => e.rtt === null),
+      ...nearestFirst(good.filter((e) => distance(e) !== null), this.#steering),
+      ...good.filter((e) => distance(e) === null),
       ...this.#all.filter(broke).sort((a, b) => a.lost - b.lost),
     ];
   }
 
   #change(relay, change) {
-    const entry = this.#all.find((e) => e.relay.url === relay.url);
+    const entry = [...this.#all, ...this.#unlisted].find((e) => e.relay.url === relay.url);
     if (entry) Object.assign(entry, change);
   }
+}
+
+/** The round trip to a relay, measured or likely. @param {Entry} entry */
+function distance({ rtt, likely }) {
+  return rtt ?? likely;
+}
+
+/** The shortest round trip to a relay of a region; null = none is known. @param {string | undefined} region @param {Entry[]} entries */
+function roundTripTo(region, entries) {
+  const known = entries.filter((e) => region && e.relay.region === region).flatMap((e) => distance(e) ?? []);
+  return known.length > 0 ? Math.min(...known) : null;
 }
 
 /** Sorts by round trip. Those within their allowance of the nearest that is left keep the order in which
@@ -125,8 +127,8 @@ export class Relays {
 function nearestFirst(entries, steering) {
   const sorted = [];
   for (let rest = entries; rest.length > 0;) {
-    const nearest = rest.reduce((a, b) => (b.rtt < a.rtt ? b : a));
-    sorted.push(...rest.filter((e) => e.rtt < nearest.rtt + allowance(e.relay, nearest.relay, steering)));
+    const nearest = rest.reduce((a, b) => (distance(b) < distance(a) ? b : a));
+    sorted.push(...rest.filter((e) => distance(e) < distance(nearest) + allowance(e.relay, nearest.relay, steering)));
     rest = rest.filter((e) => !sorted.includes(e));
   }
   return sorted;

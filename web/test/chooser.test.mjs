@@ -487,8 +487,8 @@ test("steering: a renewal moves nobody to a cheaper region, but a failure does",
   [relays.b.tier, relays.a2.tier] = [0, 1];
   assert.equal(await v.watch(100_000), "");
   relays.a1.tier = -1;
-  assert.equal(await v.watch(100_000), "on a2 20 ms");
-  v.kill("a2");
+  assert.equal(await v.watch(100_000), "");
+  v.kill("a1");
   assert.equal(await v.watch(3000), "on b 50 ms failover");
 });
 
@@ -511,11 +511,20 @@ test("a new token is presented in the session, and takes a new one if that fails
   assert.deepEqual([presented.length, v.dialled.length, v.sessions.map((link) => link.token)], [2, 2, [token(3)]]);
 });
 
-test("a renewal leaves a relay that the API no longer lists", async () => {
-  const v = renewingViewer({ near: { rtt: 20 }, far: { rtt: 90 } }, () => ({ relays: [{ url: url("far"), id: "far" }] }));
-  await v.watch(1000);
-  v.sessions[0].renew = async () => {};
-  assert.match(await v.watch(90_000), /^on far/);
+test("a renewal keeps a relay that the API no longer lists, and dials no other until that fails", async () => {
+  for (const renew of [async () => {}, undefined]) {
+    const relays = { east1: { rtt: 20 }, west1: { rtt: 90 } }, lists = ["west1", "east2"].map((id) => ({ url: url(id), id, region: id.slice(0, 4) }));
+    const v = renewingViewer(relays, () => ({ relays: lists }));
+    v.chooser.relays.forEach((relay) => { relay.region = relay.id.slice(0, 4); });
+    relays.east2 = { rtt: 25 };
+    assert.equal(await v.watch(1000), "on east1 20 ms");
+    v.sessions[0].renew = renew;
+    assert.equal(await v.watch(85_000), "");
+    assert.deepEqual([v.renewals, v.dialled], [1, ["east1", "west1", ...renew ? [] : ["east1"]]]);
+    assert.equal(v.chooser.stats.rtt[url("east1")], 20);
+    v.kill("east1");
+    assert.equal(await v.watch(3000), "on east2 25 ms failover");
+  }
 });
 
 test("a token that has reached its end is not renewed", async () => {

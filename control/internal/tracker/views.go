@@ -31,10 +31,11 @@ func (t *Tracker) Offer(v selection.Viewer, w Viewing, fresh bool) selection.Off
 		return t.standalone
 	}
 	now := time.Now()
-	offer := t.fleet.OfferFor(now, v, w.Stream, &fleet.Demand{Path: w.Path, Region: w.Region, Viewers: t.audiences.viewers[w.Stream]})
+	demand := &fleet.Demand{Path: w.Path, Region: w.Region, Viewers: t.audiences.viewers[w.Stream]}
 	if !fresh {
-		return offer
+		return t.fleet.OfferAgain(now, v, w.Stream, demand)
 	}
+	offer := t.fleet.OfferFor(now, v, w.Stream, demand)
 	t.fleet.Seated(now, offer)
 	if t.steersByPrice() && len(offer.Relays) > 0 {
 		t.audiences.expect(now, w.Token, offer.Relays[0].ID)
