@@ -25,14 +25,31 @@ const maxEdgeSpares = 16
 //
 // An edge has a spare link to another origin. An origin has a link to each origin with which link_costs pairs
 // it, and spare links to the deputies, the origins nearest to home. A link between origins carries both directions, and
-// is dialled by the one farther from home. A cordoned origin keeps only its links with home and those of Peers.
-// A plan adds the links that its trees need.
+// is dialled by the one farther from home. A plan adds the links that its trees need.
+//
+// A cordon removes no link, since it may be the last that works. The links that it concerns become a last resort, and others
+// take their place.
 func (s *topology) Mesh(url string) ([]Peer, bool) {
 	n := s.at(url)
 	if n == nil {
 		return nil, false
 	}
-	return append(s.peers(n), s.others(n)...), true
+	list := append(s.peers(n), s.others(n)...)
+	return append(list, s.lifelines(n, list)...), true
+}
+
+// lifelines returns the links that a node has from an earlier list, for as long as no link of its present list is up.
+func (s *topology) lifelines(n *node, present []Peer) (list []Peer) {
+	isUp := func(url string) bool { l, _ := n.reports(url, false); return l.Up }
+	if len(present) == 0 || len(n.links) == 0 || slices.ContainsFunc(present, func(p Peer) bool { return isUp(p.URL) }) {
+		return nil
+	}
+	for _, to := range s.origins {
+		if isUp(to.URL) {
+			list = append(list, s.lastResort(n, to))
+		}
+	}
+	return list
 }
 
 // others returns the peers of a node besides its upstream.
@@ -42,7 +59,11 @@ func (s *topology) others(n *node) []Peer {
 	}
 	var list []Peer
 	for _, to := range s.origins[:n.rank] {
-		if to != s.home && s.dialsAnyway(n, to) {
+		switch {
+		case to == s.home || !s.dialsAnyway(n, to):
+		case n.cordoned || to.cordoned:
+			list = append(list, s.lastResort(n, to))
+		default:
 			list = append(list, s.peer(n, to, !s.paired(n, to)))
 		}
 	}
@@ -56,13 +77,11 @@ func (s *topology) dialsAnyway(n, to *node) bool {
 		return false
 	case to == s.home:
 		return true
-	case n.cordoned || to.cordoned:
-		return false
 	}
 	return s.paired(n, to) || !s.file.NoSpareLinks && s.isDeputy(to)
 }
 
-// isDeputy reports whether an origin is among the nearest to home that are not cordoned.
+// isDeputy reports whether an origin is among the nearest to home. Cordoned ones do not count towards their number.
 func (s *topology) isDeputy(n *node) bool {
 	nearer := 0
 	for _, other := range s.origins[1:n.rank] {
@@ -80,20 +99,47 @@ func (s *topology) isDeputy(n *node) bool {
 // through the edge's own origin and then be no second route.
 //
 // With near origins it returns the further ones too: the only one that is sure to be a second route is the publisher's.
-func (s *topology) spareOfEdge(n *node) (list []Peer) {
+// The edge's own origin and the others that a cordon makes it pass over are its last resort.
+func (s *topology) spareOfEdge(n *node) []Peer {
 	most := 1
 	switch {
 	case s.file.NoSpareLinks:
-		return nil
+		most = 0
 	case s.file.NearOrigins:
 		most = maxEdgeSpares
 	}
+	var spares []Peer
+	passedOver := s.otherUpstream(n)
 	for _, to := range s.origins {
-		if len(list) < most && to != s.upstream(n) && !to.cordoned && (!to.Joined || n.Joined && list == nil) {
-			list = append(list, s.peer(n, to, true))
+		switch {
+		case len(spares) == most, to == s.upstream(n), to.Joined && (!n.Joined || spares != nil):
+		case slices.ContainsFunc(passedOver, func(p Peer) bool { return p.ID == to.ID }):
+		case to.cordoned:
+			passedOver = append(passedOver, s.lastResort(n, to))
+		default:
+			spares = append(spares, s.peer(n, to, true))
 		}
 	}
-	return list
+	return append(spares, passedOver...)
+}
+
+// otherUpstream returns, for an edge whose origin is cordoned, the link to that origin or to home: whichever is not its upstream.
+func (s *topology) otherUpstream(n *node) []Peer {
+	own := n.region.nodes[0]
+	switch {
+	case n.role != Edge || !own.cordoned || own == s.home:
+		return nil
+	case s.upstream(n) == own:
+		return []Peer{s.lastResort(n, s.home)}
+	}
+	return []Peer{s.lastResort(n, own)}
+}
+
+// lastResort returns a link that costs more than a spare one.
+func (s *topology) lastResort(n, to *node) Peer {
+	p := s.peer(n, to, true)
+	p.Cost, p.Egress = p.Cost+s.spareCost, p.Egress+s.spareCost
+	return p
 }
 
 // peer returns the link that a node dials to another.

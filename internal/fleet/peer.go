@@ -24,7 +24,7 @@ type Peer struct {
 func (p Peer) String() string { return p.URL + "?cost=" + strconv.FormatUint(p.Cost, 10) }
 
 // Peers returns the upstreams of the relay at a URL: an edge pulls from its region's origin, an origin from that of the
-// home region, and that from nobody. Cordoned origins are skipped if there is another. ok is false for a relay that is
+// home region, and that from nobody. An edge whose origin is cordoned pulls from home, and from its own as a last resort. ok is false for a relay that is
 // not in the file.
 //
 // A silent node stays in the list, because its relay may still work. Its cost is raised, at most once a minute.
@@ -33,7 +33,7 @@ func (s *topology) Peers(url string) ([]Peer, bool) {
 	if n == nil {
 		return nil, false
 	}
-	return s.peers(n), true
+	return append(s.peers(n), s.otherUpstream(n)...), true
 }
 
 // at returns the node with a URL, in any spelling; nil = none.

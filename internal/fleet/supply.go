@@ -10,17 +10,20 @@ import (
 const MaxOrigins = 4
 
 // Origins returns the origins that can take a publisher, best first: those that are neither down nor cordoned, home and
-// then the nearest to it. If there is none, or the fleet has no spare links, it returns home.
+// then the nearest to it. Cordoned ones take it if no other works. If all are down, or the fleet has no spare links, it
+// returns home.
 func (s *topology) Origins() (list []selection.Relay) {
-	for _, n := range s.origins {
-		if n.takesPublishers() && s.takesAnyPublisher(n) && !s.file.NoSpareLinks && len(list) < MaxOrigins {
-			list = append(list, n.relay())
+	for _, cordoned := range []bool{false, true} {
+		for _, n := range s.origins {
+			if n.condition != Down && n.cordoned == cordoned && s.takesAnyPublisher(n) && !s.file.NoSpareLinks && len(list) < MaxOrigins {
+				list = append(list, n.relay())
+			}
+		}
+		if list != nil {
+			return list
 		}
 	}
-	if list == nil {
-		return []selection.Relay{s.home.relay()}
-	}
-	return list
+	return []selection.Relay{s.home.relay()}
 }
 
 func (n *node) takesPublishers() bool { return n.condition != Down && !n.cordoned && !n.Joined }
@@ -43,9 +46,11 @@ func (s *topology) source() *node {
 	if s.home.condition != Down || s.file.NoSpareLinks || !s.meshed() {
 		return s.home
 	}
-	for _, n := range s.origins[1:] {
-		if !n.cordoned && s.takesAnyPublisher(n) && (n.condition != Down || n.why == CutOff) { // without home it has nothing to pull from
-			return n
+	for _, cordoned := range []bool{false, true} {
+		for _, n := range s.origins[1:] {
+			if n.cordoned == cordoned && s.takesAnyPublisher(n) && (n.condition != Down || n.why == CutOff) { // without home it has nothing to pull from
+				return n
+			}
 		}
 	}
 	return s.home

@@ -110,6 +110,10 @@ func TestRandomTrees(t *testing.T) {
 	judgeSeeds(t, simscript.RandomTrees, seeds(t, "0", "0-5", "0-499"))
 }
 
+func TestRandomFleet(t *testing.T) {
+	judgeSeeds(t, simscript.RandomFleet, seeds(t, "0", "0-7", "0-499"))
+}
+
 func TestRandomLoad(t *testing.T) {
 	testtool.Slow(t)
 	judgeSeeds(t, simscript.RandomLoad, seeds(t, "0", "1-2", "0-99"))

@@ -43,8 +43,9 @@ type judge struct {
 	zero     time.Time
 	agenda   []event // by time
 	inbox    inbox
-	label    string   // of its goroutines
-	api      *planAPI // nil without planned trees
+	label    string      // of its goroutines
+	api      *planAPI    // nil without planned trees
+	fleet    *fleetLinks // nil unless the links are those of a fleet
 
 	paths, tracks []string // of each publisher
 	links         []*scriptLink
@@ -146,6 +147,9 @@ func (j *judge) buildMesh(s simscript.Script) {
 	}
 	if m.trees {
 		j.startAPI(s)
+	}
+	if set.On("fleet") {
+		j.startFleet()
 	}
 	for _, r := range m.relays {
 		r.start()

@@ -67,6 +67,8 @@ func (j *judge) perform(s simscript.Step) (end func()) {
 			}
 		}
 		return j.impair(s, lines...)
+	case "cordon":
+		return j.cordon(s)
 	case "tariff":
 		j.setTariff(s)
 	case "killapi":

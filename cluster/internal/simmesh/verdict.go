@@ -24,9 +24,10 @@ const (
 
 // Checks while routes change.
 const (
-	Stall Check = "stall"
-	Unfed Check = "unfed"
-	Loop  Check = "loop"
+	Stall    Check = "stall"
+	Unfed    Check = "unfed"
+	Loop     Check = "loop"
+	Stranded Check = "stranded"
 )
 
 // Checks while links are narrow.

@@ -53,7 +53,7 @@ type verb struct {
 
 var verbs = map[string]verb{
 	"set": {true, nothing, "tracks layout fps gop size key audio chat catalog n spread proto protect gossip api public " +
-		"gap drain alarms stall loop rest still settle tail quick resets switches trees budget"},
+		"gap drain alarms stall loop rest still settle tail quick resets switches trees budget fleet"},
 	"link":  {true, listedLink, "cost back ms proto cap upstream window cents ondemand"},
 	"relay": {true, oneRelay, "cache unprobed cents"},
 
@@ -77,6 +77,8 @@ var verbs = map[string]verb{
 	"term":    {false, oneRelay, "for sameid"},
 	"isolate": {false, oneRelay, "for"},
 	"busy":    {false, oneRelay, "for ms"},
+
+	"cordon": {false, oneRelay, "for"},
 
 	"tariff":  {false, oneRelay, "cents"},
 	"killapi": {false, nothing, "for"},
@@ -108,7 +110,7 @@ func (v verb) check(key, value string) (err error) {
 		_, err = protocol.ParseVersions([]string{value})
 	case "for", "age", "cache", "chat", "catalog", "gap", "drain", "stall", "loop", "rest", "still", "settle", "tail":
 		_, err = parseSeconds(value)
-	case "protect", "gossip", "api", "public", "quick", "upstream", "crash", "sameid", "unprobed", "trees", "ondemand":
+	case "protect", "gossip", "api", "public", "quick", "upstream", "crash", "sameid", "unprobed", "trees", "ondemand", "fleet":
 		_, err = strconv.ParseUint(value, 10, 1)
 	case "fps", "gop", "audio", "n", "spread":
 		n, _ := strconv.Atoi(value)
@@ -124,7 +126,7 @@ func (v verb) check(key, value string) (err error) {
 // resolves reports whether the script has what a step acts on.
 func (s Script) resolves(step Step) bool {
 	needsAPI := step.Verb == "tariff" || step.Verb == "killapi" || step.Verb == "audit" || step.Has("ondemand")
-	if needsAPI && !s.Settings().On("trees") {
+	if needsAPI && !s.Settings().On("trees") || step.Verb == "cordon" && !s.Settings().On("fleet") {
 		return false
 	}
 	var relays, links []string

@@ -49,7 +49,7 @@ func TestRandomIsRepeatableAndHasAllFaults(t *testing.T) {
 		if again := mustParse(t, Random(seed).String()); again.String() != s.String() {
 			t.Fatalf("seed %d gives %v, then %v", seed, s, again)
 		}
-		for _, step := range slices.Concat(s, mustParse(t, RandomLoad(seed).String()), mustParse(t, RandomTrees(seed).String())) {
+		for _, step := range slices.Concat(s, mustParse(t, RandomLoad(seed).String()), mustParse(t, RandomTrees(seed).String()), RandomFleet(seed)) {
 			delete(unused, step.Verb)
 		}
 	}
