@@ -71,12 +71,12 @@ func TestBackupOnTheAir(t *testing.T) {
 	m.awaitClip(t, recorded+60) // the last two seconds may not be on the disk
 
 	small := filepath.Join(t.TempDir(), "small.tar.gz")
-	said := testproc.Start(t, "backup", m.command(t, "backup", small))
+	said := testproc.Start(t, "backup", m.command(t, "backup", "--recordings=false", small))
 	said.Succeed(t)
 	if info, err := os.Stat(small); err != nil || info.Mode() != 0o600 || !bytes.Contains(said.Tail(), []byte("Left out: the recordings")) {
 		t.Errorf("the backup: %v, %v; it said %s", info, err, said.Tail())
 	}
-	whole := testproc.Run(t, "backup", m.command(t, "backup", "--recordings", "-"))
+	whole := testproc.Run(t, "backup", m.command(t, "backup", "-"))
 	m.fails(t, 1, "no backup is overwritten", "backup", small)
 	m.fails(t, 1, "a service is running", "restore", small)
 	awaitGrowth(t, frames)
@@ -288,7 +288,7 @@ func TestRestoreOfAnArchiveOnAnotherDisk(t *testing.T) {
 	if err := os.RemoveAll(disk); err != nil {
 		t.Fatal(err)
 	}
-	m.fails(t, 1, "no such file", "backup", "-", "--recordings")
+	m.fails(t, 1, "no such file", "backup", "-")
 	restore("")
 	restore(disk, "--archive-folder", disk)
 }

@@ -25,9 +25,9 @@ var Backup = cli.NewCommand("backup", "write this machine's server or relay into
 // Restore is "moqmesh restore".
 var Restore = cli.NewCommand("restore", "set up a server or relay from a backup", func() *restoreLine { return new(restoreLine) })
 
-const backupAbout = `Writes the accounts, streams, usage, keys, certificates and settings of "moqmesh up" or
-"moqmesh join" into a new FILE; - = standard output. The service may be running, and is
-not disturbed. Whoever has the file has all keys.
+const backupAbout = `Writes the accounts, streams, recordings, usage, keys, certificates and settings of
+"moqmesh up" or "moqmesh join" into a new FILE; - = standard output. The service may be
+running, and is not disturbed. Whoever has the file has all keys.
 `
 
 const restoreAbout = `Fills a new or empty state folder from a FILE of "moqmesh backup"; - = standard input.
@@ -56,7 +56,7 @@ func (l *backupLine) Parse(args []string) (err error) {
 	f := cli.NewFlags("moqmesh backup", "FILE", backupAbout)
 	var folders folderFlags
 	folders.add(f)
-	f.BoolVar(&l.options.Recordings, "recordings", false, "include the recordings")
+	f.BoolVar(&l.options.Recordings, "recordings", true, "include the recordings; --recordings=false makes a small backup without them")
 	l.file, err = parseFile(f, args)
 	if err != nil {
 		return err

@@ -2,6 +2,7 @@ package backup
 
 import (
 	"context"
+	"fmt"
 	"io/fs"
 	"os"
 	"path/filepath"
@@ -23,13 +24,13 @@ func (c *creation) addRecordings(ctx context.Context) error {
 	case inBucket && c.Recordings:
 		c.note("Left out: the recordings that are in the bucket.")
 	case inBucket:
-		c.note("Left out: the recordings, which are in the bucket. To include what has yet to be uploaded, add --recordings.")
+		c.note("Left out: the recordings, also those that have yet to be uploaded to the bucket.")
 		return nil // a new folder inherits the bucket's identity, and does not start without the bucket's recordings
 	case !c.Recordings:
-		c.note("Left out: the recordings in %s. To include them, add --recordings.", dir)
+		c.note("Left out: the recordings in %s.", dir)
 	}
 	if c.Recordings {
-		if _, err := os.Stat(dir); err != nil { // as when its disk is not mounted
+		if err := c.checkArchiveFolder(dir); err != nil {
 			return err
 		}
 		return c.addArchiveFolder(ctx, recordingsDir, dir)
@@ -38,6 +39,21 @@ func (c *creation) addRecordings(ctx context.Context) error {
 		return err
 	}
 	return c.out.addFile(recordingsDir+"/"+state.ArchiveIDFile, filepath.Join(dir, state.ArchiveIDFile))
+}
+
+// checkArchiveFolder refuses a folder that lacks the recordings that it should have, as when its disk is not mounted.
+func (c *creation) checkArchiveFolder(dir string) error {
+	last := c.options.Folder.LastArchiveFolder()
+	_, err := os.Stat(dir)
+	switch {
+	case last == "" && c.settings.text(archiveKey) == "": // the archive may never have run
+		return nil
+	case err == nil && last == dir && state.ArchiveID(dir) == "" && c.settings.text("archive.s3.url") == "":
+		err = fmt.Errorf("%s no longer has the archive", dir)
+	case err == nil:
+		return nil
+	}
+	return fmt.Errorf("%w: mount the disk of the recordings, or leave them out with --recordings=false", err)
 }
 
 // addArchiveFolder copies a folder of a running archive. The archive writes chunks before the indexes and manifests that list them,

@@ -55,3 +55,27 @@ func entries(t *testing.T, backup io.Reader) (names []string) {
 		names = append(names, header.Name)
 	}
 }
+
+func TestBackupRefusesToMissTheRecordings(t *testing.T) {
+	for name, test := range map[string]struct {
+		files   map[string]string
+		refused bool
+	}{
+		"the archive has never run": {map[string]string{state.SettingsFile: ""}, false},
+		"it has":                    {map[string]string{state.ArchiveNote: "recordings", "recordings/archive.id": "one"}, false},
+		"its folder is gone":        {map[string]string{state.ArchiveNote: "recordings"}, true},
+		"its disk is not mounted":   {map[string]string{state.ArchiveNote: "recordings", "recordings/README": ""}, true},
+	} {
+		folder := state.Folder(t.TempDir())
+		writeFiles(t, string(folder), test.files)
+		values, err := folder.Settings(state.Record{})
+		if err != nil {
+			t.Fatal(err)
+		}
+		c := &creation{options: Options{Folder: folder}, settings: settings{folder, state.Record{}, values}, out: newWriter(io.Discard)}
+		c.Store, c.Recordings = sqlite, true
+		if err := c.addRecordings(t.Context()); (err != nil) != test.refused {
+			t.Errorf("%s: %v", name, err)
+		}
+	}
+}

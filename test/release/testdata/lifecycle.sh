@@ -84,14 +84,14 @@ if grep '^stop' told; then fail 'an upgrade stopped services'; fi
 kept() { for file; do [ "$(cat "$file")" = mine ] || fail "$file was changed"; done; }
 kept etc/moqmesh/relay.toml etc/moqmesh/secrets/admin.key var/lib/moqmesh/control.db
 
-# After removal the data is still there. A purge deletes it, but no configuration of the operator's.
+# The data and the operator's configuration outlast a removal, and a purge, which says where the data is.
 remove
 grep '^stop .*moqmesh-relay' told
 [ ! -e usr/bin/moqmesh-relay ] || fail 'programs are left'
 kept etc/moqmesh/relay.toml var/lib/moqmesh/control.db
 if [ "$kind" = deb ]; then
-	on dpkg -P moqmesh
-	kept etc/moqmesh/relay.toml
-	[ ! -e var/lib/moqmesh ] || fail 'data is left after a purge'
+	on dpkg -P moqmesh >said
+	kept etc/moqmesh/relay.toml var/lib/moqmesh/control.db
+	grep '/var/lib/moqmesh is kept' said
 fi
 echo "PASSED: $kind"
