@@ -1,6 +1,7 @@
 package web
 
 import (
+	"cmp"
 	"context"
 	"net/http"
 	"net/url"
@@ -149,10 +150,14 @@ func (v setupView) HasIngest() bool { return v.Ingest != apitypes.IngestAddresse
 // Publishing returns the settings for encoders. OBS takes the key apart from the rest of an RTMP address.
 func (v setupView) Publishing() []field {
 	server := func(address string) string { return address[:max(strings.LastIndexByte(address, '/'), 0)] }
-	return []field{
-		{"server", "OBS server", server(v.Ingest.RTMP)}, {"server-tls", "OBS server with TLS", server(v.Ingest.RTMPS)},
+	fields := []field{
+		{"server", "OBS server", server(cmp.Or(v.Ingest.RTMPS, v.Ingest.RTMP))},
 		{"key", "Stream key", v.Key}, {"srt", "SRT", v.Ingest.SRT}, {"whip", "WHIP", v.Ingest.WHIP},
 	}
+	if v.Ingest.RTMPS != "" {
+		fields = append(fields, field{"server-plain", "Server without TLS, which exposes the key", server(v.Ingest.RTMP)})
+	}
+	return fields
 }
 
 // Length returns how long the media of a timeline lasts.

@@ -47,7 +47,7 @@ func (k *keptPort) close() {
 
 // frontSettings returns the settings without those that concern only the parts or the router.
 func (s Settings) frontSettings() Settings {
-	s.Region, s.interimName, s.Memory = "", "", MemorySettings{}
+	s.Region, s.interimName, s.Memory, s.rtmpsChosen = "", "", MemorySettings{}, false
 	s.RTMPPort, s.RTMPSPort, s.SRTPort, s.WHIPPort = 0, 0, 0, 0
 	s.Public = MappedPorts{web: s.Public.web}
 	s.Relay, s.Meter, s.Control, s.Ingest, s.Archive, s.HLS, s.Transcode, s.Fleet = nil, nil, nil, nil, nil, nil, nil, nil

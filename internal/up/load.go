@@ -61,6 +61,7 @@ func load(o Options) (state.Record, *layout, error) {
 		if _, set := r.Origins["earlier_names"]; !set {
 			s.remembered = past
 		}
+		_, s.rtmpsChosen = r.Origins["rtmps_port"]
 		if s.Name == "" && s.PublicURL == "" && o.DefaultName != "" {
 			s.Name, flags["name"] = o.DefaultName, o.DefaultName
 		}

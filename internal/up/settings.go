@@ -34,7 +34,7 @@ type Settings struct {
 
 	Port      int `key:"port" help:"TCP port for HTTPS, and UDP port for QUIC; default: that of public_url, or 443, or 4443 without a name"`
 	RTMPPort  int `key:"rtmp_port" help:"TCP port for RTMP; 0 = off"`
-	RTMPSPort int `key:"rtmps_port" help:"TCP port for RTMP over TLS; 0 = off"`
+	RTMPSPort int `key:"rtmps_port" help:"TCP port for RTMP over TLS; 0 = off, which is the default without a name"`
 	SRTPort   int `key:"srt_port" help:"UDP port for SRT; 0 = off"`
 	WHIPPort  int `key:"whip_port" help:"UDP port for the media of WHIP; 0 = off"`
 
@@ -55,13 +55,14 @@ type Settings struct {
 	Transcode config.Table `key:"transcode" flag:"-" help:"further settings of the transcoder, which runs if ffmpeg is installed"`
 	Fleet     config.Table `key:"fleet" flag:"-" help:"further keys of the fleet file, such as alerts, prices_per_gb and cheapest_trees"`
 
+	rtmpsChosen bool     // rtmps_port is set, and not just the default
 	remembered  []string // the names of earlier runs, unless earlier_names is set
 	interimName string   // the earlier name that stands in while Name has no certificate; "" = none does
 }
 
 // Schema describes the settings.
 var Schema = config.New(
-	Settings{Region: "main", RTMPPort: 1935, SRTPort: 8890, WHIPPort: 8889, ACME: certs.Authority{Directory: certs.DefaultAuthority.Directory}},
+	Settings{Region: "main", RTMPPort: 1935, RTMPSPort: 1936, SRTPort: 8890, WHIPPort: 8889, ACME: certs.Authority{Directory: certs.DefaultAuthority.Directory}},
 	config.Options{Program: "moqmesh up", Prefix: "MOQMESH_UP_"},
 )
 
@@ -84,6 +85,10 @@ func (s *Settings) complete(acmeFolder string) (found config.Problems) {
 		s.Bind, s.Port = loopback, cmp.Or(s.Port, 4443)
 	} else if _, ok := certs.Identifier(s.Name); !ok && s.PublicURL == "" {
 		found.Add("name", errors.New("want a host name such as live.example.com, or an IP address, without https:// or a port"))
+	}
+	// Encoders would trust no certificate of this machine alone, and reach no port that a mapping lacks.
+	if !s.rtmpsChosen && (s.local() || s.Public.RTMP != 0 && s.Public.RTMPS == 0) {
+		s.RTMPSPort = 0
 	}
 	s.Port, s.ACME.Folder = cmp.Or(s.Port, s.Public.web, 443), cmp.Or(s.ACME.Folder, acmeFolder)
 	found = append(found, s.completeProxy()...)

@@ -141,7 +141,7 @@ func printStream(out io.Writer, v controlapi.Stream) error {
 	}
 	var lines strings.Builder
 	for _, line := range [][2]string{
-		{"key", v.Key}, {"rtmp", v.Ingest.RTMP}, {"rtmps", v.Ingest.RTMPS}, {"srt", v.Ingest.SRT}, {"whip", v.Ingest.WHIP}, {"hls", v.HLS},
+		{"key", v.Key}, {"rtmps", v.Ingest.RTMPS}, {"rtmp", v.Ingest.RTMP}, {"srt", v.Ingest.SRT}, {"whip", v.Ingest.WHIP}, {"hls", v.HLS},
 		{"thumb", v.Thumbnail}, {"watch", v.Watch}, {"note", v.Warning},
 	} {
 		if line[1] != "" {

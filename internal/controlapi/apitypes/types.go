@@ -78,8 +78,8 @@ const KeyPlaceholder, TokenPlaceholder = "STREAM_KEY", "TOKEN"
 
 // IngestAddresses are the URLs at which an encoder publishes a stream. Each ends with a stream key.
 type IngestAddresses struct {
-	RTMP  string `json:"rtmp,omitempty" doc:"ends with the key that was just created, or else with STREAM_KEY"`
-	RTMPS string `json:"rtmps,omitempty" doc:"likewise"`
+	RTMPS string `json:"rtmps,omitempty" doc:"ends with the key that was just created, or else with STREAM_KEY"`
+	RTMP  string `json:"rtmp,omitempty" doc:"likewise; without TLS, so it exposes the key"`
 	SRT   string `json:"srt,omitempty" doc:"likewise"`
 	WHIP  string `json:"whip,omitempty" doc:"likewise"`
 }
