@@ -18,11 +18,12 @@ import (
 // sharePeriod is the interval at which the front looks for new certificates to pass on.
 const sharePeriod = 250 * time.Millisecond
 
-// certificateFiles returns the files in which the parts find certificates and their keys, in the order of the names. The
-// operator's own certificate is one file for all names.
+// certificateFiles returns the files in which the parts find certificates and their keys, in the order of the names. There is one for
+// each name that a server can have, so that dropping a name does not restart the ingest, which reads all of them.
 func (s Settings) certificateFiles() []string {
+	const maxNames = maxEarlierNames + 2 // with name and own_name
 	files := []string{state.Certificate}
-	for n := 2; n <= len(s.tls().ACME); n++ {
+	for n := 2; n <= maxNames && !s.local(); n++ {
 		files = append(files, fmt.Sprintf("run/certificate-%d.pem", n))
 	}
 	return files
@@ -33,6 +34,11 @@ func (p *layout) certificatePaths() (paths []string) {
 		paths = append(paths, p.folder.Path(file))
 	}
 	return paths
+}
+
+// usedCertificatePaths returns those of the present names. The operator's own certificate is one file for all of them.
+func (p *layout) usedCertificatePaths() []string {
+	return p.certificatePaths()[:max(len(p.tls().ACME), 1)]
 }
 
 // certificateFor returns the certificate that is valid for a name; nil = there is none.
@@ -73,7 +79,7 @@ func (m *machine) followCertificate(ctx context.Context) error {
 var writingCertificates sync.Mutex
 
 // shareCertificate writes the certificates and their keys into the files that the parts watch. Until one has been issued for
-// the name they get an earlier name's, or a self-signed one. The file of another name without a certificate repeats the first.
+// the name they get an earlier name's, or a self-signed one. All other files without a certificate repeat the first.
 func (m *machine) shareCertificate() error {
 	writingCertificates.Lock()
 	defer writingCertificates.Unlock()
@@ -81,15 +87,16 @@ func (m *machine) shareCertificate() error {
 	if err != nil {
 		return err
 	}
-	names := m.names()
-	for i, file := range m.certificateFiles() {
-		content := first
-		if cert := m.certificateFor(names[i]); cert != nil {
-			if content, err = encodePair(cert); err != nil {
+	contents := slices.Repeat([]string{first}, len(m.certificateFiles()))
+	for i, name := range m.tls().ACME {
+		if cert := m.certificateFor(name); cert != nil {
+			if contents[i], err = encodePair(cert); err != nil {
 				return err
 			}
 		}
-		if err := m.folder.Write(file, content); err != nil {
+	}
+	for i, file := range m.certificateFiles() {
+		if err := m.folder.Write(file, contents[i]); err != nil {
 			return err
 		}
 	}

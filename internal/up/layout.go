@@ -137,7 +137,7 @@ func (p *layout) apiURL() string {
 func (p *layout) relay() plan.Relay {
 	r := plan.Relay{
 		Name: plan.RelayPart, ID: p.node(), URL: p.relayURL(), Joined: p.member != nil,
-		Certificates: p.certificatePaths(), Listen: p.listen(p.Port), Web: p.inner.relayWeb, TCP: p.inner.relayTCP, Admin: p.inner.admin,
+		Certificates: p.usedCertificatePaths(), Listen: p.listen(p.Port), Web: p.inner.relayWeb, TCP: p.inner.relayTCP, Admin: p.inner.admin,
 		Internal: p.inner.internal[plan.RelayPart], AgentInternal: p.inner.internal[plan.MeterPart],
 	}
 	if r.Joined {

@@ -40,7 +40,7 @@ func TestPublicAddressesReachTheParts(t *testing.T) {
 		"control.public_url": "https://live.example.com:8443/", "relay.cluster.node": "https://live.example.com:4444/", "relay.listen.bind": ":4443",
 		"ingest.member.urls": "[rtmps://live.example.com:443 rtmp://live.example.com:1935 https://live.example.com:8443/whip/]",
 		"ingest.whip_public": "[live.example.com:2]", "ingest.rtmps": ":1936", "archive.trusted_proxies": "[127.0.0.1]",
-		"ingest.tls.cert": fmt.Sprint([]string{p.folder.Path(state.Certificate), p.folder.Path("run/certificate-2.pem")}),
+		"relay.listen.tls.cert": fmt.Sprint([]string{p.folder.Path(state.Certificate), p.folder.Path("run/certificate-2.pem")}),
 	} {
 		part, key, _ := strings.Cut(key, ".")
 		if got := fmt.Sprint(exampleServer(p.Settings, p.folder)[part].Merged().Get(key)); got != want {

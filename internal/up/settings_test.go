@@ -1,8 +1,10 @@
 package up
 
 import (
+	"reflect"
 	"testing"
 
+	"github.com/moqmesh/moqmesh/internal/up/plan"
 	"github.com/moqmesh/moqmesh/internal/up/state"
 )
 
@@ -20,5 +22,20 @@ func TestRTMPSIsOnWithACertificate(t *testing.T) {
 		if got := p.dialled().RTMPS; got != want {
 			t.Errorf("with %q, encoders dial RTMPS at %d, want %d", settings, got, want)
 		}
+	}
+}
+
+// A change of its settings would restart the ingest, and disconnect the encoders.
+func TestDroppingANameLeavesTheIngestAlone(t *testing.T) {
+	var settings []plan.Values
+	for _, earlier := range []string{"['old.example']", "[]"} {
+		folder := state.Folder(t.TempDir())
+		check(t, folder.Write(state.SettingsFile, "name = 'live.example'\nearlier_names = "+earlier))
+		_, p, err := load(Options{Folder: folder})
+		check(t, err)
+		settings = append(settings, exampleServer(p.Settings, exampleFolder)[plan.IngestPart].Fixed)
+	}
+	if !reflect.DeepEqual(settings[0], settings[1]) {
+		t.Errorf("with the name %v, and without it %v", settings[0], settings[1])
 	}
 }
