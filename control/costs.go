@@ -4,6 +4,7 @@ import (
 	"context"
 	"errors"
 	"fmt"
+	"math"
 	"net/http"
 	"strings"
 	"sync"
@@ -63,26 +64,51 @@ func (s costAPI) readCosts(ctx context.Context, from, to time.Time, split costs.
 	if s.tracker.File() == nil {
 		return v, errNoFleet
 	}
-	file := s.tracker.Fleet()
-	if file.Currency == "" {
+	const day = 24 * time.Hour
+	v = apitypes.Costs{From: from.UTC().Truncate(day), To: to.UTC().Add(day - 1).Truncate(day)}
+	h, err := s.history(ctx, v.From, v.To)
+	if err != nil {
+		return v, err
+	}
+	h = append(h, costs.Change{At: math.MaxInt64, Prices: costs.PricesOf(s.tracker.Fleet())}) // for what is not saved yet
+	v.Currency = h.Currency(v.To.UnixMilli())
+	if v.Currency == "" {
 		return v, errNoPrices
 	}
-	const day = 24 * time.Hour
-	v = apitypes.Costs{Currency: file.Currency, From: from.UTC().Truncate(day), To: to.UTC().Add(day - 1).Truncate(day)}
-	q := ledger.Query{All: true, From: v.From, To: v.To, Regions: true}
-	if split.Days {
+	var traffic []costs.Traffic
+	for bounds := h.Bounds(v.From.UnixMilli(), v.To.UnixMilli()); len(bounds) > 1; bounds = bounds[1:] {
+		part, err := s.traffic(ctx, bounds[0], bounds[1], split.Days)
+		if err != nil {
+			return v, err
+		}
+		traffic = append(traffic, part...)
+		if len(traffic) > 2*maxCostRows {
+			return v, store.ErrTooMany
+		}
+	}
+	v.Items, v.Cost = costs.Items(h, traffic, v.Currency, split)
+	for _, item := range v.Items {
+		v.UnpricedBytes += item.UnpricedBytes
+	}
+	return v, s.nameShares(ctx, v.Items)
+}
+
+// traffic returns that of the days in [from, to), which are Unix times in milliseconds. Without byDay, all that regions have sent
+// to viewers counts for the first day.
+func (s costAPI) traffic(ctx context.Context, from, to int64, byDay bool) ([]costs.Traffic, error) {
+	q := ledger.Query{All: true, From: time.UnixMilli(from), To: time.UnixMilli(to), Regions: true}
+	if byDay {
 		q.Period = ledger.Day
 	}
 	usage, err := s.store.Ledger().Report(ctx, now(), q, maxCostRows)
 	if err != nil {
-		return v, err
+		return nil, err
 	}
-	links, err := s.store.Ledger().Links(ctx, v.From, v.To, maxCostRows)
-	if err != nil {
-		return v, err
+	for i := range usage.Rows {
+		usage.Rows[i].Start = max(usage.Rows[i].Start, from)
 	}
-	v.Items, v.Cost = costs.Items(file, usage.Rows, links, split)
-	return v, s.nameShares(ctx, v.Items)
+	links, err := s.store.Ledger().Links(ctx, q.From, q.To, maxCostRows)
+	return costs.TrafficOf(usage.Rows, links), err
 }
 
 func (s costAPI) nameShares(ctx context.Context, items []apitypes.CostItem) error {

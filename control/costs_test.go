@@ -2,7 +2,9 @@ package control
 
 import (
 	"encoding/json"
+	"errors"
 	"net/http"
+	"os"
 	"strings"
 	"testing"
 	"time"
@@ -11,6 +13,7 @@ import (
 
 	"github.com/moqmesh/moqmesh/control/heartbeat"
 	"github.com/moqmesh/moqmesh/internal/controlapi/apitypes"
+	"github.com/moqmesh/moqmesh/internal/controlapi/tokenid"
 	"github.com/moqmesh/moqmesh/internal/fleet"
 	"github.com/moqmesh/moqmesh/relay/sessionlog"
 )
@@ -66,6 +69,76 @@ func TestCosts(t *testing.T) {
 		if !strings.Contains(page, text) {
 			t.Errorf("the map lacks %q", text)
 		}
+	}
+}
+
+// A price changes in the middle of a day, and then a region leaves the fleet.
+func TestThePastKeepsItsCosts(t *testing.T) {
+	cfg := settings(t)
+	cfg.Relays, cfg.FleetFile = nil, write(t, "fleet.json", pricedFleet)
+	i := start(t, cfg)
+	edit := func(file string, changes int) {
+		t.Helper()
+		if err := errors.Join(os.WriteFile(cfg.FleetFile, []byte(file), 0o600), i.s.Reload(t.Context())); err != nil {
+			t.Fatal(err)
+		}
+		eventually(t, "the prices are saved", func() bool {
+			h, err := i.s.costs.history(t.Context(), now(), now())
+			return err == nil && len(h) == changes
+		})
+	}
+	send := func(id string, at time.Time) {
+		link := viewing("tn_a", "link"+id, at, 0)
+		link.Kind, link.ReceivedBytes, link.Metered.Peer = sessionlog.Link, 10e9, "https://origin.eu.example/"
+		i.upload("/v1/usage/running", "us-origin", link)
+		i.upload("/v1/usage/running", "us-edge", viewing("tn_a", id, at, 100e9))
+	}
+	want := func(cost float64, unpriced int64) {
+		t.Helper()
+		for _, by := range []string{"", "day"} {
+			if got := read[apitypes.Costs](i.call("GET", "/v1/costs?by="+by, testOperator, "").want(200)); got.Cost != cost || got.UnpricedBytes != unpriced {
+				t.Errorf("by %q: %+v, want the cost %v and %d bytes without a price", by, got, cost, unpriced)
+			}
+		}
+	}
+	edit(pricedFleet, 1)
+	send("earlier", now().AddDate(0, 0, -3))
+	send("before", now())
+	want(20.4, 0)
+	edit(strings.NewReplacer(`"viewers":0.1`, `"viewers":0.01`, `"between_regions":0.02`, `"between_regions":0.2`).Replace(pricedFleet), 2)
+	want(20.4, 0)
+	send("after", now())
+	send("late", now().AddDate(0, 0, -2))
+	want(33.6, 0)
+
+	edit(`{"home":"eu","regions":[{"id":"eu","origin":{"id":"eu-origin","url":"https://origin.eu.example","viewers":true}}],
+		"prices_per_gb":{"currency":"EUR","between_regions":0.2}}`, 3)
+	send("last", now())
+	i.upload("/v1/usage/running", "eu-origin", viewing("tn_a", "unpriced", now(), 5e9))
+	want(36.6, 5e9)
+	i.stop()
+	i = start(t, cfg)
+	want(36.6, 5e9)
+}
+
+func TestOwnReadsAreNobodysViewers(t *testing.T) {
+	i := start(t, settings(t))
+	scope, key := i.account()
+	stream := i.stream(key, `{"namespace":"demo/cam"}`)
+	for random, kind := range map[string]sessionlog.Kind{
+		tokenid.ForEvents("x"): sessionlog.Publisher, tokenid.ForClip(tokenid.ForOperator("x")): sessionlog.Viewer, tokenid.ForClip(tokenid.PageThumbnail): sessionlog.Viewer,
+	} {
+		r := viewing(scope, random, now(), 1000)
+		r.TokenID, r.Kind = tokenid.New(stream, random), kind
+		i.upload("/v1/usage/running", "relay", r)
+		i.upload("/v1/usage", "relay", r)
+	}
+	got := read[UsageDocumentBody](i.call("GET", "/v1/usage", key, "").want(200)).Usage
+	if len(got) != 1 || got[0].Kind != "internal" || got[0].Sessions != 3 || got[0].SentBytes != 3000 {
+		t.Errorf("usage %+v, want three internal sessions", got)
+	}
+	if used := read[apitypes.UsedAccountBody](i.call("GET", "/v1/accounts/"+scope, testOperator, "").want(200)); used.MonthBytes != 0 {
+		t.Errorf("%d bytes count towards the quota", used.MonthBytes)
 	}
 }
 

@@ -39,7 +39,7 @@ func (d *streamDesk) Thumbnail(ctx context.Context, stream string) string {
 	if !ok || !r.Public && !d.IsAccount(ctx) && !d.MayOperate(ctx) {
 		return ""
 	}
-	holder := "thumbnail"
+	holder := tokenid.PageThumbnail
 	if !d.IsAccount(ctx) {
 		holder = tokenid.ForOperator(holder)
 	}

@@ -185,7 +185,7 @@ func (s *Server) Run(ctx context.Context) error {
 		background = append(background, s.geo.Run)
 	}
 	if s.tracker.File() != nil {
-		background = append(background, s.tracker.File().Run, s.checkpoint.SaveMeasurements, s.checkpoint.SaveMemory, s.planning.Run)
+		background = append(background, s.tracker.File().Run, s.checkpoint.SaveMeasurements, s.checkpoint.SaveMemory, s.planning.Run, s.followPrices)
 	}
 	for _, run := range background {
 		g.Go(func() error { return ended(ctx, run(ctx)) })

@@ -6,6 +6,7 @@ import (
 	"errors"
 	"fmt"
 	"log/slog"
+	"maps"
 	"net/http"
 	"strings"
 	"sync/atomic"
@@ -20,6 +21,7 @@ import (
 	"github.com/moqmesh/moqmesh/control/internal/services"
 	"github.com/moqmesh/moqmesh/control/internal/store"
 	"github.com/moqmesh/moqmesh/control/internal/tracker"
+	"github.com/moqmesh/moqmesh/internal/controlapi/tokenid"
 	"github.com/moqmesh/moqmesh/internal/fleet"
 	"github.com/moqmesh/moqmesh/internal/timing"
 	"github.com/moqmesh/moqmesh/internal/usage/usagewire"
@@ -113,7 +115,7 @@ func (s *usageAPI) takeRunning(ctx context.Context, report runningReport) (*usag
 	sessions := make([]ledger.Session, len(report.Records))
 	for i, r := range report.Records {
 		v, kind := ledger.OfOpen(r, now), cmp.Or(sessionlog.Kind(r.Kind), sessionlog.Viewer)
-		switch v.Key = usageKey(r.Scope, r.TokenID, region, kind); kind {
+		switch v.Key = usageKey(r.Scope, r.TokenID, region, kind); sessionlog.Kind(v.Kind) {
 		case sessionlog.Link:
 			v.Node, v.Peer = node, cutText(at.nodeAt(r.Peer))
 		case sessionlog.Publisher:
@@ -136,6 +138,9 @@ func decodeReport[T any](body []byte, report any, records *[]T, limit int) error
 }
 
 func usageKey(scope, tokenID, region string, kind sessionlog.Kind) ledger.Key {
+	if tokenid.IsInternal(tokenID) {
+		kind = ledger.Internal
+	}
 	return ledger.Key{Scope: cutText(scope), Stream: cutText(store.StreamOfToken(tokenID)), Region: region, Kind: cutText(string(kind))}
 }
 
@@ -196,6 +201,9 @@ func (s *usageAPI) regionOf(node string) string {
 	return cmp.Or(s.placesNow().regions[node], s.services.Region(node))
 }
 
+// maxPlaces is the size of an index at which the relays that have left are dropped from it.
+const maxPlaces = 20_000
+
 // places is an index of a fleet file.
 type places struct {
 	file    *fleet.File
@@ -203,13 +211,19 @@ type places struct {
 	nodes   map[string]string // by the address in their URL
 }
 
-// placesNow returns the index of the fleet file in force, which is empty without one.
+// placesNow returns the index of the fleet file in force, which is empty without one. It keeps the relays that have left, whose last
+// traffic is reported after that.
 func (s *usageAPI) placesNow() *places {
 	file := s.tracker.Fleet()
-	if p := s.places.Load(); p != nil && p.file == file {
-		return p
+	before := s.places.Load()
+	if before != nil && before.file == file {
+		return before
 	}
 	p := &places{file: file, regions: make(map[string]string), nodes: make(map[string]string)}
+	if before != nil && len(before.regions)+len(before.nodes) < maxPlaces {
+		maps.Copy(p.regions, before.regions)
+		maps.Copy(p.nodes, before.nodes)
+	}
 	for _, region := range cmp.Or(file, new(fleet.File)).Regions {
 		for _, n := range append([]fleet.Node{region.Origin}, region.Edges...) {
 			p.regions[n.ID], p.nodes[addressOf(n.URL)] = region.ID, n.ID

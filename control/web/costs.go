@@ -30,10 +30,19 @@ type costTable struct {
 	Err   error // why the days are missing
 }
 
+type dayCost struct {
+	cost            float64
+	bytes, unpriced int64
+}
+
+func (d *dayCost) add(item apitypes.CostItem) {
+	d.cost, d.bytes, d.unpriced = d.cost+item.Cost, d.bytes+item.Bytes, d.unpriced+item.UnpricedBytes
+}
+
 type costRow struct {
 	Name   string
 	now    *float64
-	days   [costDays]float64
+	days   [costDays]dayCost
 	shares []apitypes.CostShare // of today
 }
 
@@ -67,7 +76,8 @@ func costTableOf(v fleet.Overview, past apitypes.Costs, err error) *costTable {
 			continue
 		}
 		r := row(item.Region, item.From, item.To)
-		r.days[age], t.Total.days[age] = item.Cost, t.Total.days[age]+item.Cost
+		r.days[age].add(item)
+		t.Total.days[age].add(item)
 		if age == 0 {
 			r.shares = item.Accounts
 		}
@@ -87,7 +97,10 @@ func (r costRow) Now() string {
 }
 
 // Day is the cost of the day that was so many days ago.
-func (r costRow) Day(age int) string { return words.Money(r.days[age]) }
+func (r costRow) Day(age int) string {
+	d := r.days[age]
+	return words.PartlyPriced(d.cost, d.bytes, d.unpriced)
+}
 
 // costShare is an account's part of a row.
 type costShare struct{ Account, Percent string }

@@ -37,8 +37,8 @@ type File struct {
 	capacities   map[[2]string]uint64 // in bit/s
 	// Currency is the ISO 4217 code of the prices in money; "" = the file gives none.
 	Currency    string
-	tariffs     map[string]tariff // by region
-	usualTariff tariff            // of regions that the file does not have
+	tariffs     map[string]Tariff // by region
+	usualTariff Tariff            // of regions that the file does not have
 	regionOf    map[string]string // by node
 	// Warnings list what is valid but probably not intended, in no order.
 	Warnings Problems

@@ -24,18 +24,18 @@ func NewStatedPrices(viewers, within, between *float64) StatedPrices {
 }
 
 // over returns a tariff in which the stated prices replace the general ones.
-func (p StatedPrices) over(general tariff) tariff {
-	return tariff{viewers: p.viewers.or(general.viewers), within: p.within.or(general.within), between: p.between.or(general.between)}
+func (p StatedPrices) over(general Tariff) Tariff {
+	return Tariff{Viewers: p.viewers.or(general.Viewers), Within: p.within.or(general.Within), Between: p.between.or(general.Between)}
 }
 
-func (p statedPrice) or(general float64) float64 {
+func (p statedPrice) or(general *float64) *float64 {
 	if p.stated {
-		return p.value
+		return &p.value
 	}
 	return general
 }
 
 // GeneralPrices returns the prices of a region that has none of its own: to viewers, within it and to other regions.
 func (f *File) GeneralPrices() (viewers, within, between float64) {
-	return f.usualTariff.viewers, f.usualTariff.within, f.usualTariff.between
+	return orZero(f.usualTariff.Viewers), orZero(f.usualTariff.Within), orZero(f.usualTariff.Between)
 }

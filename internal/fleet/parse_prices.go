@@ -21,8 +21,8 @@ func (p *parser) prices(root fields) {
 		return
 	}
 	p.currency(f)
-	usual := p.tariff(f, pricesKey, tariff{})
-	p.file.usualTariff, p.file.tariffs = usual, make(map[string]tariff)
+	usual := p.tariff(f, pricesKey, Tariff{})
+	p.file.usualTariff, p.file.tariffs = usual, make(map[string]Tariff)
 	for _, r := range p.file.Regions {
 		p.file.tariffs[r.ID] = usual
 	}
@@ -30,12 +30,12 @@ func (p *parser) prices(root fields) {
 		what := fmt.Sprintf("%s from %.64q", pricesKey, m.key)
 		own, _ := p.fields(m.value, what, "viewers", "within_region", "between_regions", "to")
 		t := p.tariff(own, what, usual)
-		t.to = make(map[string]float64)
+		t.To = make(map[string]float64)
 		for _, to := range p.byRegion(own, what, "to") {
 			if to.key == m.key {
 				p.add(to.at, "%s to itself: use within_region", what)
 			}
-			t.to[to.key] = p.price(to.value, fmt.Sprintf("%s to %.64q", what, to.key))
+			t.To[to.key] = p.price(to.value, fmt.Sprintf("%s to %.64q", what, to.key))
 		}
 		p.file.tariffs[m.key] = t
 	}
@@ -53,13 +53,12 @@ func (p *parser) currency(f fields) {
 }
 
 // tariff returns t with the prices that an object gives.
-func (p *parser) tariff(f fields, of string, t tariff) tariff {
-	for key, price := range map[string]*float64{"viewers": &t.viewers, "within_region": &t.within, "between_regions": &t.between} {
+func (p *parser) tariff(f fields, of string, t Tariff) Tariff {
+	for key, price := range map[string]**float64{"viewers": &t.Viewers, "within_region": &t.Within, "between_regions": &t.Between} {
 		if m, written := f.values[key]; written { // null too, which is refused: an empty cell is no price
-			*price = p.price(m.value, name(of, key))
+			*price = new(p.price(m.value, name(of, key)))
 		}
 	}
-	t.betweenStated = t.betweenStated || f.has("between_regions")
 	return t
 }
 

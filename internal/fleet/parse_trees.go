@@ -66,7 +66,7 @@ func (p *parser) roundTrip(v value, what string) (uint64, bool) {
 // unpriced returns the regions that lack a price for sending to some other region.
 func (f *File) unpriced() (regions []string) {
 	for _, r := range f.Regions {
-		if t := f.tariffs[r.ID]; !t.betweenStated && len(t.to) < len(f.Regions)-1 {
+		if t := f.tariffs[r.ID]; t.Between == nil && len(t.To) < len(f.Regions)-1 {
 			regions = append(regions, r.ID)
 		}
 	}

@@ -1,14 +1,39 @@
 package fleet
 
+import "cmp"
+
 // Gigabyte is the number of bytes that prices in money are for.
 const Gigabyte = 1e9
 
-// tariff is what a region pays for each gigabyte that it sends.
-type tariff struct {
-	viewers, within, between float64
-	betweenStated            bool
-	to                       map[string]float64 // by region, in place of between
+// Tariff is what a region pays for each gigabyte that it sends. A price that is nil is not stated. The control API stores
+// tariffs in their JSON form.
+type Tariff struct {
+	Viewers *float64           `json:"viewers,omitempty"`
+	Within  *float64           `json:"within_region,omitempty"`
+	Between *float64           `json:"between_regions,omitempty"`
+	To      map[string]float64 `json:"to,omitempty"` // by region, in place of Between
 }
+
+// Link returns the price of what the region with this tariff, from, sends to a relay in a region; nil = there is none.
+func (t Tariff) Link(from, to string) *float64 {
+	price, named := t.To[to]
+	switch {
+	case to == "":
+		return nil
+	case from == to:
+		return t.Within
+	case named:
+		return &price
+	}
+	return t.Between
+}
+
+var noPrice float64
+
+func orZero(price *float64) float64 { return *cmp.Or(price, &noPrice) }
+
+// Tariff returns that of a region, which is empty if the file lacks the region or has no prices. The caller must not change it.
+func (f *File) Tariff(region string) Tariff { return f.tariffs[region] }
 
 // RegionOf returns the id of the region that a node is in; "" = the file has no such node.
 func (f *File) RegionOf(node string) string { return f.regionOf[node] }
@@ -20,20 +45,8 @@ func (f *File) LinkPrice(sender, receiver string) float64 {
 }
 
 // RegionPrice is LinkPrice for the ids of regions.
-func (f *File) RegionPrice(from, to string) float64 {
-	t := f.tariffs[from]
-	price, named := t.to[to]
-	switch {
-	case to == "":
-		return 0
-	case from == to:
-		return t.within
-	case named:
-		return price
-	}
-	return t.between
-}
+func (f *File) RegionPrice(from, to string) float64 { return orZero(f.tariffs[from].Link(from, to)) }
 
 // ViewerPrice returns the price, in [File.Currency], of a gigabyte that the relays of a region send to viewers. It is 0
 // if the file does not say, or lacks the region.
-func (f *File) ViewerPrice(region string) float64 { return f.tariffs[region].viewers }
+func (f *File) ViewerPrice(region string) float64 { return orZero(f.tariffs[region].Viewers) }

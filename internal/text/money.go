@@ -12,3 +12,14 @@ func Money(amount float64) string {
 	}
 	return strconv.FormatFloat(amount, 'f', 4, 64)
 }
+
+// PartlyPriced is [Money] for the cost of bytes, of which some may have had no price.
+func PartlyPriced(cost float64, bytes, unpriced int64) string {
+	switch unpriced {
+	case 0:
+		return Money(cost)
+	case bytes:
+		return "no price"
+	}
+	return "at least " + Money(cost)
+}

@@ -45,6 +45,10 @@ type Key struct {
 	Node, Peer string
 }
 
+// Internal is the kind of usage that operators and the control API cause themselves. It is nobody's viewer or publisher, and
+// counts towards no quota.
+const Internal = "internal"
+
 // Session is a report about one session or link.
 type Session struct {
 	ID string

@@ -22,6 +22,7 @@ var tables = []string{
 	"private_periods", "recording_choices",
 	"members", // without their tickets, which a restore would make valid again
 	"region_prices", "receipts", "timelines", "timeline_parts",
+	"price_changes",
 }
 
 // since names the schema that brought a table, for those that the first one lacks.
@@ -33,6 +34,7 @@ var since = map[string]int64{
 	"members":         20,
 	"private_periods": 27, "recording_choices": 27,
 	"region_prices": 29, "receipts": 30, "timelines": 32, "timeline_parts": 32,
+	"price_changes": 36,
 }
 
 // tablesOf returns the tables of a schema.

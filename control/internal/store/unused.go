@@ -11,7 +11,7 @@ import (
 // the reports of a fleet that is still running, and from an operator who responds to the alerts. A restore replaces them.
 var incidental = []string{
 	"signing_keys", "alerts", "services", "archives", "recordings", "timelines", "timeline_parts", "stream_status", "stream_history",
-	"usage_records", "usage_sums", "link_sums", "usage_checkpoints", "usage_names", "cordons", "changes", "receipts",
+	"usage_records", "usage_sums", "link_sums", "usage_checkpoints", "usage_names", "cordons", "changes", "receipts", "price_changes",
 }
 
 // empty returns [ErrNotEmpty] if there is anything but revisions, and rows in the tables that are to be ignored. None is

@@ -16,7 +16,7 @@ import (
 )
 
 func fleetCostsMain(ctx context.Context, args []string, std cli.Streams) int {
-	c := newFleetCall("costs", "", "Shows what the traffic of each region and link has cost, at the prices in the fleet\nfile. \"moqmesh fleet\" shows what it costs now.\n")
+	c := newFleetCall("costs", "", "Shows what the traffic of each region and link has cost, at the prices of its\ntime. \"moqmesh fleet\" shows what it costs now.\n")
 	q := url.Values{}
 	c.flags.Func("by", "divide by `KIND`: day, account, or both with a comma", func(value string) error { q.Set("by", value); return nil })
 	addPeriod(c.flags, q, "the first `DAY` (UTC), such as 2026-12-01; default: 30 days ago", "the `DAY` after the last; default: tomorrow")
@@ -45,19 +45,23 @@ func printCosts(out io.Writer, v apitypes.Costs) error {
 		if !item.Day.IsZero() {
 			day = item.Day.Format(time.DateOnly)
 		}
-		line := func(account string, share float64, bytes int64, cost float64) {
+		line := func(account string, share float64, bytes, unpriced int64, cost float64) {
 			_, _ = fmt.Fprintf(w, "%s\t%s\t%s\t%s\t%.3f\t%s\n", // Flush reports errors
-				day, trafficName(item.Region, item.From, item.To), account, percent(&share), float64(bytes)/fleet.Gigabyte, text.Money(cost))
+				day, trafficName(item.Region, item.From, item.To), account, percent(&share), float64(bytes)/fleet.Gigabyte, text.PartlyPriced(cost, bytes, unpriced))
 		}
-		line("all", 1, item.Bytes, item.Cost)
+		line("all", 1, item.Bytes, item.UnpricedBytes, item.Cost)
 		for _, a := range item.Accounts {
-			line(text.Printable(cmp.Or(a.Name, a.Scope, "none")), a.Share, a.Bytes, a.Cost)
+			line(text.Printable(cmp.Or(a.Name, a.Scope, "none")), a.Share, a.Bytes, a.UnpricedBytes, a.Cost)
 		}
 	}
 	if err := w.Flush(); err != nil {
 		return err
 	}
-	_, err := fmt.Fprintf(out, "\n%s %s from %s until before %s\n", text.Money(v.Cost), currency, v.From.Format(time.DateOnly), v.To.Format(time.DateOnly))
+	rest := ""
+	if v.UnpricedBytes > 0 {
+		rest = fmt.Sprintf(", and %.3f GB that had no price", float64(v.UnpricedBytes)/fleet.Gigabyte)
+	}
+	_, err := fmt.Fprintf(out, "\n%s %s from %s until before %s%s\n", text.Money(v.Cost), currency, v.From.Format(time.DateOnly), v.To.Format(time.DateOnly), rest)
 	return err
 }
 

@@ -9,6 +9,8 @@ type Costs struct {
 	To       time.Time  `json:"to" doc:"the day after the last"`
 	Cost     float64    `json:"cost" doc:"of all items"`
 	Items    []CostItem `json:"items" nullable:"false" doc:"regions before links"`
+
+	UnpricedBytes int64 `json:"unpriced_bytes,omitempty" doc:"traffic that had no price in this currency, and is not in cost"`
 }
 
 // CostItem is the traffic of a region to its viewers, or of a link in both directions.
@@ -20,6 +22,8 @@ type CostItem struct {
 	Bytes    int64       `json:"bytes"`
 	Cost     float64     `json:"cost"`
 	Accounts []CostShare `json:"accounts,omitempty" doc:"with by=account; the dearest first"`
+
+	UnpricedBytes int64 `json:"unpriced_bytes,omitempty" doc:"the part of bytes that had no price, and is not in cost"`
 }
 
 // CostShare is an account's part of a [CostItem].
@@ -29,4 +33,6 @@ type CostShare struct {
 	Bytes int64   `json:"bytes"`
 	Cost  float64 `json:"cost"`
 	Share float64 `json:"share" doc:"of the item's bytes, 0 to 1"`
+
+	UnpricedBytes int64 `json:"unpriced_bytes,omitempty" doc:"the part of bytes that had no price, and is not in cost"`
 }

@@ -4,7 +4,7 @@ import "time"
 
 // Usage is the total of all sessions of one kind.
 type Usage struct {
-	Kind          string  `json:"kind" doc:"viewer, publisher, peer, restream, transcode or storage"`
+	Kind          string  `json:"kind" doc:"viewer, publisher, peer, internal, restream, transcode or storage"`
 	Sessions      int64   `json:"sessions" doc:"how many ended; seconds and bytes include those that are still open"`
 	Seconds       float64 `json:"duration_s"`
 	SentBytes     int64   `json:"sent_bytes"`
