@@ -163,8 +163,17 @@ func (s accountAPI) changeAccount(ctx context.Context, in *accountChange) (*chan
 	return &changedAccount{showAccount(a)}, nil
 }
 
-func (s accountAPI) removeAccount(ctx context.Context, in *accountPath) (*struct{}, error) {
-	if err := s.store.RemoveAccount(ctx, now(), in.Scope); err != nil {
+type accountRemoval struct {
+	Scope      string `path:"scope" maxLength:"200"`
+	Recordings string `query:"recordings" enum:"keep,delete" doc:"what becomes of its recordings; required if it has any"`
+}
+
+func (s accountAPI) removeAccount(ctx context.Context, in *accountRemoval) (*struct{}, error) {
+	if _, err := s.store.Account(ctx, in.Scope); err != nil {
+		return nil, err
+	}
+	remove := func() error { return s.store.RemoveAccount(ctx, now(), in.Scope) }
+	if err := deleteOwner(ctx, s.store.Inventory(), in.Scope, in.Recordings, remove); err != nil {
 		return nil, err
 	}
 	s.limits.Forget(in.Scope)

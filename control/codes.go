@@ -30,6 +30,7 @@ const (
 	codeNoSuchCall    code = "no_such_call"
 	codeNotConfigured code = "not_configured"
 	codeNotLive       code = "not_live"
+	codeHasRecordings code = "has_recordings"
 	codeKeyReused     code = "idempotency_key_reused"
 	codeKeyInUse      code = "idempotency_key_in_use"
 	codeTooManyKeys   code = "idempotency_key_limit"

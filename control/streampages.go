@@ -127,12 +127,13 @@ func (d *streamDesk) ChangeStream(ctx context.Context, stream string, fields map
 	})
 }
 
-func (d *streamDesk) RemoveStream(ctx context.Context, stream string) error {
+// RemoveStream deletes a stream. recordings is the parameter of that call.
+func (d *streamDesk) RemoveStream(ctx context.Context, stream, recordings string) error {
 	if r, ok := d.routeOf(ctx, stream); ok {
 		defer d.details.forget(r.Scope)
 	}
 	return d.does(ctx, "remove-stream", "streams/"+stream, func(ctx context.Context) (err error) {
-		_, err = d.streams.removeStream(ctx, &streamPath{stream})
+		_, err = d.streams.removeStream(ctx, &streamRemoval{stream, recordings})
 		return err
 	})
 }

@@ -263,12 +263,18 @@ func (s streamAPI) changeStream(ctx context.Context, in *streamChange) (*oneStre
 	return &oneStream{s.showStream(ctx, v)}, err
 }
 
-func (s streamAPI) removeStream(ctx context.Context, in *streamPath) (*struct{}, error) {
+type streamRemoval struct {
+	ID         string `path:"id" maxLength:"200"`
+	Recordings string `query:"recordings" enum:"keep,delete" doc:"what becomes of its recordings; required if it has any"`
+}
+
+func (s streamAPI) removeStream(ctx context.Context, in *streamRemoval) (*struct{}, error) {
 	v, err := ownStream(ctx, s.store, in.ID)
 	if err != nil {
 		return nil, err
 	}
-	if err := s.store.RemoveStream(ctx, now(), v.Scope, v.ID); err != nil {
+	remove := func() error { return s.store.RemoveStream(ctx, now(), v.Scope, v.ID) }
+	if err := deleteOwner(ctx, s.store.Inventory(), v.ID, in.Recordings, remove); err != nil {
 		return nil, err
 	}
 	s.limits.Forget(v.Scope)

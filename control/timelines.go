@@ -17,12 +17,16 @@ import (
 type timelineFilter struct {
 	Scope  string `query:"scope" maxLength:"200" doc:"account to ask about, for operators; it may have been deleted"`
 	Stream string `query:"stream" maxLength:"200" doc:"only those of this stream, which may have been deleted"`
+	Kept   bool   `query:"kept" doc:"only those whose stream or account has been deleted; an operator who names no account gets those of all"`
 	params.Paging
 }
 
 type timelineList struct{ Body apitypes.TimelinePage }
 
 func (s recordingAPI) listTimelines(ctx context.Context, in *timelineFilter) (*timelineList, error) {
+	if in.Kept {
+		return s.keptTimelines(ctx, in)
+	}
 	scope, err := s.listedScope(ctx, in.Scope, "st_", in.Stream)
 	if err != nil {
 		return nil, err

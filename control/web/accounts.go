@@ -11,7 +11,7 @@ import (
 	"github.com/moqmesh/moqmesh/control/internal/quota"
 )
 
-var accountsPage, accountPage = newPage("accounts", "usage.css"), newPage("account", "usage.css")
+var accountsPage, accountPage = newPage("accounts", "usage.css"), newPage("account", "usage.css", "setup.css")
 
 // shownAccounts is how many accounts a page lists.
 const shownAccounts = 100
@@ -37,10 +37,11 @@ func (o *operator) heading(p *page, path string, err error) heading {
 // accountsView is the data of the list of accounts.
 type accountsView struct {
 	heading
-	List   *accountuse.List
-	Search accountuse.Search
-	Rows   []*accountuse.Account
-	Found  int
+	List    *accountuse.List
+	Search  accountuse.Search
+	Rows    []*accountuse.Account
+	Found   int
+	HasKept bool // there is a page of kept recordings
 }
 
 func (v accountsView) Pager() pager {
@@ -58,7 +59,7 @@ func (o *operator) showAccounts(w http.ResponseWriter, r *http.Request) {
 		return
 	}
 	list, err := o.usage.AccountList(r.Context())
-	v := accountsView{heading: o.heading(accountsPage, "accounts", err), List: list}
+	v := accountsView{heading: o.heading(accountsPage, "accounts", err), List: list, HasKept: o.setup != nil}
 	v.Search = accountuse.Search{Text: strings.TrimSpace(r.FormValue("q")), Tight: r.FormValue("near") != "", Skip: skipOf(r), Limit: shownAccounts}
 	if err == nil {
 		v.At = list.At
@@ -71,6 +72,7 @@ func (o *operator) showAccounts(w http.ResponseWriter, r *http.Request) {
 type accountView struct {
 	heading
 	Account *accountuse.Detail
+	Kept    *keptView // nil = the desk has no recordings
 }
 
 func (o *operator) showAccount(w http.ResponseWriter, r *http.Request, scope string) {
@@ -82,6 +84,10 @@ func (o *operator) showAccount(w http.ResponseWriter, r *http.Request, scope str
 	}
 	if err == nil {
 		v.At, v.Account = a.At, a
+	}
+	if err == nil && o.setup != nil {
+		v.Kept, err = o.findKept(r, scope)
+		v.Failed = err != nil
 	}
 	accountPage.serve(w, v)
 }

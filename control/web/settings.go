@@ -123,5 +123,9 @@ func (o *operator) removeStream(w http.ResponseWriter, r *http.Request) error {
 	if !r.PostForm.Has("confirm") {
 		return errors.New("the deletion was not confirmed")
 	}
-	return redirect(w, "streams", o.setup.RemoveStream(r.Context(), r.PostForm.Get("stream")))
+	recordings := r.PostForm.Get("recordings")
+	if _, known := deletionNotices[recordings]; !known {
+		return errors.New("choose whether to keep or delete the recordings")
+	}
+	return redirect(w, "streams?deleted=on&recordings="+recordings, o.setup.RemoveStream(r.Context(), r.PostForm.Get("stream"), recordings))
 }

@@ -26,7 +26,10 @@ type setupDesk interface {
 	AddStream(ctx context.Context, v accountuse.NewStream) (apitypes.Stream, error)
 	// ChangeStream takes fields of PATCH /v1/streams/{id}.
 	ChangeStream(ctx context.Context, stream string, fields map[string]any) error
-	RemoveStream(ctx context.Context, stream string) error
+	// RemoveStream keeps or deletes the stream's recordings; "" = it is refused if there are any.
+	RemoveStream(ctx context.Context, stream, recordings string) error
+	// KeptTimelines lists the recordings of deleted streams and accounts; scope "" = of all accounts.
+	KeptTimelines(ctx context.Context, scope, after string) (apitypes.TimelinePage, error)
 	// Link seats a viewer; subject "" = a random one.
 	Link(ctx context.Context, stream, subject string, life time.Duration) (accountuse.Link, error)
 	AddKey(ctx context.Context, stream string) (apitypes.Stream, error)
@@ -47,6 +50,8 @@ func (o *operator) handleSetup(mux *http.ServeMux) {
 	mux.HandleFunc("POST /operator/watch", o.form(o.watch))
 	mux.HandleFunc("POST /operator/recording", o.form(o.showRecording))
 	mux.HandleFunc("POST /operator/remove-recording", o.form(removal(o.setup.RemoveTimeline, "recordings")))
+	mux.HandleFunc("GET /operator/kept", o.showKept)
+	mux.HandleFunc("POST /operator/remove-kept", o.form(o.removeKept))
 	mux.HandleFunc("POST /operator/change-recording", o.form(o.changeRecording))
 }
 

@@ -90,6 +90,7 @@ type streamsView struct {
 	dashboard
 	streamList
 	Missing string   // the id that was asked for, if there is no such stream
+	Notice  string   // confirms a deletion
 	Owners  *owners  // nil = the reader cannot create streams
 	Regions []string // to choose from for a new stream
 	// Entered is what the form had when it was refused, and Refusal says why.
@@ -110,6 +111,9 @@ func (o *operator) showStreams(w http.ResponseWriter, r *http.Request) {
 		return
 	}
 	v := streamsView{dashboard: o.dashboard(r, streamsPage, "streams"), Missing: id}
+	if r.FormValue("deleted") != "" && o.setup != nil {
+		v.Notice = deletionNotices[r.FormValue("recordings")]
+	}
 	v.streamList = o.findStreams(r, &v.dashboard, "streams", accountuse.StreamSearch{Idle: true, Limit: shownStreams})
 	if v.Acts && o.setup != nil && !v.Failed {
 		o.addCreation(r, &v)

@@ -53,9 +53,12 @@ func (r Resource[T]) Change(ctx context.Context, fields Fields) error {
 	return err
 }
 
-// Delete deletes it.
-func (r Resource[T]) Delete(ctx context.Context) error {
-	return r.api.do(ctx, http.MethodDelete, r.path)
+// Delete deletes it, and keeps or deletes its recordings. With "" for those, the API refuses if it has any.
+func (r Resource[T]) Delete(ctx context.Context, recordings string) error {
+	if recordings == "" {
+		return r.api.do(ctx, http.MethodDelete, r.path)
+	}
+	return r.api.do(ctx, http.MethodDelete, r.path+"?recordings="+url.QueryEscape(recordings))
 }
 
 // Keys returns its keys, which have the same fields for both.

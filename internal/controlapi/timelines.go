@@ -10,7 +10,16 @@ import (
 
 // Timelines returns those of a stream, or of an account if stream is "". scope is "" for the account of the key.
 func (a *Client) Timelines(ctx context.Context, scope, stream string) ([]apitypes.Timeline, error) {
-	all, q := []apitypes.Timeline{}, url.Values{"scope": {scope}, "stream": {stream}}
+	return a.timelines(ctx, url.Values{"scope": {scope}, "stream": {stream}})
+}
+
+// KeptTimelines returns those whose stream or account has been deleted. scope is "" for all that the key reaches.
+func (a *Client) KeptTimelines(ctx context.Context, scope string) ([]apitypes.Timeline, error) {
+	return a.timelines(ctx, url.Values{"scope": {scope}, "kept": {"true"}})
+}
+
+func (a *Client) timelines(ctx context.Context, q url.Values) ([]apitypes.Timeline, error) {
+	all := []apitypes.Timeline{}
 	for {
 		page, _, err := call[apitypes.TimelinePage](ctx, a, http.MethodGet, "/v1/timelines?"+q.Encode(), nil)
 		if all = append(all, page.Timelines...); err != nil || page.Next == "" || page.Next == q.Get("after") {

@@ -86,7 +86,7 @@ func (w *world) addAccount() *account {
 
 func (w *world) removeAccount(a *account) {
 	w.t.Log("delete ", a.scope)
-	w.call("DELETE", "/v1/accounts/"+a.scope, operatorKey, "", nil)
+	w.call("DELETE", "/v1/accounts/"+a.scope+"?recordings=keep", operatorKey, "", nil)
 	a.deleted = true
 }
 
@@ -180,7 +180,7 @@ func (w *world) renew(old *credential) {
 
 func (w *world) remove(s *stream) {
 	w.t.Log("delete ", s.id)
-	w.call("DELETE", "/v1/streams/"+s.id, s.account.key, "", nil)
+	w.call("DELETE", "/v1/streams/"+s.id+"?recordings=keep", s.account.key, "", nil)
 	s.deleted, s.account.handedOver = true, append(s.account.handedOver, s.name)
 }
 

@@ -14,7 +14,8 @@ import (
 	"github.com/moqmesh/moqmesh/internal/test/testproc"
 )
 
-// TestRecordingWhoseSizeChanges: the page and the command list both files of a show, and the page plays them in turn.
+// TestRecordingWhoseSizeChanges: the page and the command list both files of a show, and the page plays them in turn, also
+// after its stream was deleted.
 func TestRecordingWhoseSizeChanges(t *testing.T) {
 	t.Parallel()
 	b := testbrowser.Shared(t)
@@ -42,7 +43,20 @@ func TestRecordingWhoseSizeChanges(t *testing.T) {
 	}
 
 	p := b.OpenURL(t, "operator", strings.Replace(f.API, "//", "//operator:"+testfleet.OperatorKey+"@", 1)+"/operator/streams?id="+stream["id"].(string))
-	p.Become(t, `document.readyState === "complete" && document.querySelector("[action=recording]") !== null`)
+	shows := func(selector string) {
+		t.Helper()
+		p.Become(t, `document.readyState === "complete" && document.querySelector("`+selector+`") !== null`)
+	}
+	shows("#delete")
+	for _, control := range []string{"#delete summary", "#confirm", "#keep-recordings"} {
+		p.Click(t, control)
+	}
+	lookAt(t, p, "deletion")
+	p.Click(t, "#delete .danger")
+	shows("#deleted")
+	p.Click(t, "#deleted a")
+	shows("#kept [action=recording]")
+	lookAt(t, p, "kept")
 	p.Click(t, "[action=recording] button")
 	p.Become(t, `document.querySelectorAll("#files li").length === 2 && document.getElementById("download").textContent.includes("ZIP")`)
 	lookAt(t, p, "files")

@@ -83,6 +83,12 @@ func (s Inventory) ScopeOf(ctx context.Context, id string) (scope string, err er
 	return scope, explain("find owner", err)
 }
 
+// CountRuns returns how many runs a stream or an account has that are not being deleted.
+func (s Inventory) CountRuns(ctx context.Context, owner string) (n int64, err error) {
+	err = s.db.read.QueryRowContext(ctx, `SELECT COUNT(DISTINCT id) FROM recordings WHERE (owner = $1 OR scope = $1) AND ordered_by = ''`, owner).Scan(&n)
+	return n, explain("count recordings", err)
+}
+
 // OrderDeletion has archives delete a recording, or those that a stream or account has begun so far. target is the id of either.
 func (s Inventory) OrderDeletion(ctx context.Context, now time.Time, target, by string) (d apitypes.DeletedRecordings, err error) {
 	err = s.db.change(ctx, "delete recordings", func(tx *sql.Tx) error {

@@ -72,6 +72,7 @@ var suite = map[string]func(t *testing.T, s *Store){
 	"twin is forgotten":       testTwinIsForgotten,
 	"two archives":            testTimelineAtTwoArchives,
 	"deleting timelines":      testDeletingTimelines,
+	"kept timelines":          testKeptTimelines,
 	"closed timeline":         testClosedTimelineStaysClosed,
 	"crowd":                   testCrowd,
 	"removal closes":          testRemovalCloses,

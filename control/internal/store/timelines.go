@@ -79,13 +79,27 @@ func (s Inventory) describe(ctx context.Context, q querier, all []shows.Show) ([
 }
 
 // Timelines returns up to limit timelines of an account, or of one of its streams, starting behind the Next of an earlier page.
-func (s Inventory) Timelines(ctx context.Context, now time.Time, scope, stream, after string, limit int) (page apitypes.TimelinePage, err error) {
+func (s Inventory) Timelines(ctx context.Context, now time.Time, scope, stream, after string, limit int) (apitypes.TimelinePage, error) {
+	if stream != "" {
+		return s.timelinesWhere(ctx, now, after, limit, `scope || '' = $4 AND owner = $5`, scope, stream) // so that the index of owners is used
+	}
+	return s.timelinesWhere(ctx, now, after, limit, `scope = $4`, scope)
+}
+
+// KeptTimelines is Timelines for those whose stream or account has been deleted. scope "" stands for all accounts.
+func (s Inventory) KeptTimelines(ctx context.Context, now time.Time, scope, after string, limit int) (apitypes.TimelinePage, error) {
+	const kept = `NOT EXISTS (SELECT 1 FROM streams WHERE streams.id = timelines.owner) AND NOT EXISTS (SELECT 1 FROM accounts WHERE accounts.scope = timelines.owner)`
+	if scope == "" {
+		return s.timelinesWhere(ctx, now, after, limit, kept)
+	}
+	return s.timelinesWhere(ctx, now, after, limit, `scope = $4 AND `+kept, scope)
+}
+
+// timelinesWhere returns a page of the timelines that meet a condition, whose parameters begin with $4.
+func (s Inventory) timelinesWhere(ctx context.Context, now time.Time, after string, limit int, where string, values ...any) (page apitypes.TimelinePage, err error) {
 	position, id, _ := strings.Cut(after, ".")
 	began, _ := strconv.ParseInt(position, 10, 64) // 0 = from the start
-	where, args := `scope = $4`, []any{began, id, limit, scope}
-	if stream != "" {
-		where, args = `scope || '' = $4 AND owner = $5`, append(args, stream) // so that the index of owners is used
-	}
+	args := append([]any{began, id, limit}, values...)
 	all, err := s.readShows(ctx, s.db.read, now,
 		`SELECT `+timelineColumns+` FROM timelines WHERE (began_ms, id) > ($1, $2) AND `+where+` ORDER BY began_ms, id LIMIT $3`, args...)
 	if err == nil {

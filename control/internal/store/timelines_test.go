@@ -216,3 +216,29 @@ func testClosedTimelineStaysClosed(t *testing.T, store *Store) {
 	s.report(30, "one", reportOf(aired("rc_c", "show", 22, 30, "live")))
 	expectPublic("rc_c rc_b rc_a rc_other")
 }
+
+func testKeptTimelines(t *testing.T, store *Store) {
+	s := newTheatre(t, store)
+	s.report(10, "one", reportOf(aired("rc_a", "show", 0, 5, "ended"), aired("rc_b", "show", 5, 10, "ended")))
+	expect := func(timelines int, runs int64) {
+		t.Helper()
+		for scope, want := range map[string]int{"": timelines, "tn_a": timelines, "tn_other": 0} {
+			page, err := s.Inventory().KeptTimelines(t.Context(), minute(20), scope, "", 10)
+			if err != nil || len(page.Timelines) != want {
+				t.Errorf("kept of %q: %+v, %v; want %d", scope, page, err, want)
+			}
+		}
+		for _, owner := range []string{"st_cam", "tn_a"} {
+			if got, err := s.Inventory().CountRuns(t.Context(), owner); got != runs {
+				t.Errorf("%s has %d runs, want %d: %v", owner, got, runs, err)
+			}
+		}
+	}
+	expect(0, 2)
+	must(t, s.RemoveStream(t.Context(), minute(20), "tn_a", "st_cam"))
+	expect(1, 2)
+	must(t, s.RemoveAccount(t.Context(), minute(20), "tn_a"))
+	_, err := s.Inventory().OrderDeletion(t.Context(), minute(20), "rc_a", "ann")
+	must(t, err)
+	expect(1, 1)
+}

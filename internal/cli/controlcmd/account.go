@@ -124,6 +124,7 @@ func suspend(ctx context.Context, c *fleetCall, args []string, std cli.Streams, 
 func accountDeleteMain(ctx context.Context, args []string, std cli.Streams) int {
 	c := newAccountCall("delete", "ACCOUNT", "Deletes an account. Its viewers and publishers are sent away.\n")
 	all := c.flags.Bool("with-streams", false, "delete its streams, too")
+	recordings := addRecordingsFlag(c.flags)
 	return accountCall(ctx, c, args, std, 1, func(account controlapi.AccountResource, _ []string) error {
 		v, _, err := account.Get(ctx)
 		if err != nil {
@@ -132,7 +133,7 @@ func accountDeleteMain(ctx context.Context, args []string, std cli.Streams) int 
 		if v.Streams > 0 && !*all {
 			return fmt.Errorf("the account has streams (%d): --with-streams deletes them, too", v.Streams)
 		}
-		return account.Delete(ctx)
+		return recordings.explain(account.Delete(ctx, string(*recordings)))
 	})
 }
 

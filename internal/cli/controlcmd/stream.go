@@ -194,9 +194,10 @@ func streamChangeMain(ctx context.Context, args []string, std cli.Streams) int {
 }
 
 func streamDeleteMain(ctx context.Context, args []string, std cli.Streams) int {
-	c := newStreamCall("delete", "STREAM", "Deletes a stream. Its viewers and publishers are sent away. Its recordings stay, closed\nto all other streams; \"moqmesh recording delete-stream\" deletes them.\n")
+	c := newStreamCall("delete", "STREAM", "Deletes a stream. Its viewers and publishers are sent away. Recordings that you keep are\nclosed to viewers, and \"moqmesh timeline kept\" lists them.\n")
+	recordings := addRecordingsFlag(c.flags)
 	return c.one(ctx, args, std, 1, func(stream controlapi.StreamResource, _ []string) error {
-		return stream.Delete(ctx)
+		return recordings.explain(stream.Delete(ctx, string(*recordings)))
 	})
 }
 

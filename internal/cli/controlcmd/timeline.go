@@ -17,6 +17,7 @@ import (
 func timelineMain(ctx context.Context, args []string, std cli.Streams) int {
 	list := []cli.Command{
 		{Name: "list", Summary: "list the recorded shows of an account or a stream; the default command", Main: timelineListMain},
+		{Name: "kept", Summary: "list those of deleted streams and accounts", Main: timelineKeptMain},
 		{Name: "show", Summary: "show one timeline", Main: timelineShowMain},
 		{Name: "runs", Summary: "list the runs that make up a timeline", Main: timelineRunsMain},
 		{Name: "clip", Summary: "print the address of a timeline as an MP4 file", Main: timelineClipMain},

@@ -107,3 +107,9 @@ type ClipFile struct {
 	To       float64 `json:"to_s"`
 	Bytes    int64   `json:"bytes"`
 }
+
+// What becomes of the recordings of a stream or account that is deleted.
+const (
+	KeepRecordings   = "keep"
+	DeleteRecordings = "delete"
+)
