@@ -61,7 +61,7 @@ func TestOneCallGivesKeyAndAddresses(t *testing.T) {
 	i.s.services.round(t.Context())
 	i.stop()
 	i = startStepped(t, cfg)
-	for _, change := range []string{`{"seats":5}`, `{"seats":null,"turn_s":60}`, `{"turn_s":null,"public":false}`} {
+	for _, change := range []string{`{"seats":5,"hls_access":"always"}`, `{"seats":null,"turn_s":60}`, `{"turn_s":null,"public":false}`} {
 		got := read[Stream](i.call("PATCH", "/v1/streams/"+v.ID, key, change).want(200))
 		if !strings.Contains(got.HLS, "/hls/t/TOKEN/"+scope) || got.Ingest.RTMP != "rtmp://in.example:1935/live/STREAM_KEY" {
 			t.Errorf("after a restart and %s: %+v", change, got)

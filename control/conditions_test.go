@@ -263,7 +263,7 @@ func TestConditionAlertsAreBounded(t *testing.T) {
 
 func TestLiveStreamWithoutTranscoder(t *testing.T) {
 	simulateReports(t, func(t *testing.T, r *reporting) {
-		scope, key := r.account()
+		scope, key := r.transcodingAccount()
 		stream := r.stream(key, `{"namespace":"show","transcode":true}`)
 		r.wait(20)
 		r.expect("", "")

@@ -108,6 +108,9 @@ func New(ctx context.Context, cfg conf.Control, log *slog.Logger) (*Server, erro
 	s.wire(proxies, webhook.Guard{Allowed: webhookNetworks})
 	s.services.round(ctx) // so that the first answers have addresses
 	s.loadPlan(ctx)
+	if s.docs.Ready() {
+		s.logLostHLS(ctx)
+	}
 	s.metrics.watch(s.tracker, s.docs)
 	s.metrics.members(s.services)
 	s.metrics.conditions(s.relays.fleetOverview)

@@ -16,29 +16,29 @@ var hlsServer = apitypes.ServiceReport{Kind: apitypes.HLSService, URLs: []string
 func TestWhoGetsHLS(t *testing.T) {
 	testtool.Slow(t)
 	for _, c := range []struct {
-		withSeats     bool
-		fields        string
-		gets, warning bool
+		withSeats bool
+		fields    string
+		gets      bool
 	}{
-		{true, `"seats":1`, true, true},
-		{true, `"one_viewer_per_seat":true`, true, true},
-		{true, `"seats":1,"hls_access":"always"`, true, false},
-		{true, `"seats":1,"hls_access":"unless_limited"`, false, false},
-		{true, `"public":true,"hls_access":"never"`, false, false},
-		{false, `"seats":1`, false, false},
-		{false, `"one_viewer_per_seat":true`, false, false},
-		{false, `"seats":1,"hls_access":"always"`, true, false},
-		{false, `"seats":null`, true, false},
+		{true, `"seats":1`, true},
+		{true, `"seats":1,"hls_access":"unless_limited"`, false},
+		{true, `"public":true,"hls_access":"never"`, false},
+		{false, `"seats":1`, false},
+		{false, `"one_viewer_per_seat":true`, false},
+		{false, `"seats":1,"hls_access":"always"`, true},
+		{false, `"seats":null`, true},
 	} {
 		t.Run(fmt.Sprint(c.withSeats, c.fields), func(t *testing.T) {
 			t.Parallel()
 			cfg := settings(t)
-			cfg.HLSWithSeats = c.withSeats
+			if c.withSeats {
+				cfg.HLSWithSeats = true
+			}
 			i := start(t, cfg)
 			_, key := i.account()
 			i.reportService("hls", hlsServer)
 			made := read[Stream](i.call("POST", "/v1/streams", key, `{"namespace":"cam",`+c.fields+`}`).want(201))
-			if (made.HLS != "") != c.gets || (made.Warning != "") != c.warning {
+			if (made.HLS != "") != c.gets {
 				t.Errorf("address %q, warning %q", made.HLS, made.Warning)
 			}
 			rules := i.reportService("hls", hlsServer).Public
@@ -52,7 +52,7 @@ func TestWhoGetsHLS(t *testing.T) {
 func TestLaterLimitsSwitchHLSOff(t *testing.T) {
 	i := start(t, settings(t))
 	scope, key := i.account()
-	id := i.stream(key, `{"namespace":"cam","hls_access":"unless_limited"}`)
+	id := i.stream(key, `{"namespace":"cam"}`)
 	for _, step := range []struct {
 		path, key, body string
 		refused         bool
@@ -72,7 +72,7 @@ func TestLaterLimitsSwitchHLSOff(t *testing.T) {
 
 func TestNamesThatCannotWork(t *testing.T) {
 	i := start(t, settings(t))
-	_, key := i.account()
+	_, key := i.transcodingAccount()
 	deep := func(segments int, letter string) string { return strings.Repeat(letter+"/", segments-1) + letter }
 	for _, c := range []struct {
 		name, setting string
@@ -109,13 +109,18 @@ func TestLimitsOnSendingReachRelaysAndIngests(t *testing.T) {
 }
 
 func TestNewAccountsNeedPermissionToTranscode(t *testing.T) {
-	cfg := settings(t)
-	cfg.Account.Transcoding = false
-	i := start(t, cfg)
+	i := start(t, settings(t))
 	scope, key := i.account()
 	const stream = `{"namespace":"cam","transcode":true}`
 	i.call("POST", "/v1/streams", key, stream).want(409)
 	i.call("PATCH", "/v1/accounts/"+scope, testOperator, `{"max_transcoded_streams":1}`).want(200)
 	i.stream(key, stream)
-	i.stream(read[struct{ Key string }](i.call("POST", "/v1/accounts", testOperator, `{"max_transcoded_streams":null}`).want(201)).Key, stream)
+	_, permitted := i.transcodingAccount()
+	i.stream(permitted, stream)
+}
+
+// transcodingAccount creates an account that may transcode.
+func (i *instance) transcodingAccount() (scope, key string) {
+	made := read[struct{ Scope, Key string }](i.call("POST", "/v1/accounts", testOperator, `{"max_transcoded_streams":null}`).want(201))
+	return made.Scope, made.Key
 }

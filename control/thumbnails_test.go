@@ -17,10 +17,10 @@ func TestThumbnailAddresses(t *testing.T) {
 	}
 	i.reportService("worker", apitypes.ServiceReport{Kind: apitypes.TranscodeService})
 	for fields, want := range map[string]string{
-		`"namespace":"my cam?","public":true`:                          "https://hls.example/" + scope + "/my%20cam%3F/thumbnail.jpg",
-		`"namespace":"private"`:                                        "https://hls.example/t/TOKEN/" + scope + "/private/thumbnail.jpg",
-		`"namespace":"seats","public":true,"seats":2`:                  "https://hls.example/t/TOKEN/" + scope + "/seats/thumbnail.jpg",
-		`"namespace":"no-hls","seats":2,"hls_access":"unless_limited"`: "",
+		`"namespace":"my cam?","public":true`:                               "https://hls.example/" + scope + "/my%20cam%3F/thumbnail.jpg",
+		`"namespace":"private"`:                                             "https://hls.example/t/TOKEN/" + scope + "/private/thumbnail.jpg",
+		`"namespace":"seats","public":true,"seats":2,"hls_access":"always"`: "https://hls.example/t/TOKEN/" + scope + "/seats/thumbnail.jpg",
+		`"namespace":"no-hls","seats":2,"hls_access":"unless_limited"`:      "",
 	} {
 		made := read[Stream](i.call("POST", "/v1/streams", key, "{"+fields+"}").want(201))
 		seat := i.issue("viewer", key, made.ID, "")

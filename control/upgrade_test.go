@@ -16,6 +16,7 @@ import (
 
 	"github.com/moqmesh/moqmesh/control/heartbeat"
 	"github.com/moqmesh/moqmesh/control/internal/store"
+	"github.com/moqmesh/moqmesh/internal/controlapi/apitypes"
 	"github.com/moqmesh/moqmesh/internal/test/golden"
 	"github.com/moqmesh/moqmesh/internal/test/testtool"
 	"github.com/moqmesh/moqmesh/token"
@@ -214,6 +215,10 @@ func TestReleasedAnswers(t *testing.T) {
 		again := i.call("POST", "/v1/accounts/"+had.Scopes["a"]+"/keys", testOperator, `{"name":"web site"}`, "Idempotency-Key", "second-key")
 		if got := read[struct{ Key string }](again.want(201)); got.Key != had.SecondKey {
 			t.Errorf("the repeated call made the key %s, want %s", got.Key, had.SecondKey)
+		}
+		// The link has the price of the fleet file, which has none for viewers.
+		if got := read[apitypes.Costs](i.call("GET", "/v1/costs", testOperator, "").want(200)); got.Cost != 0.000003 || got.UnpricedBytes < 70_000 {
+			t.Errorf("the costs are %+v", got)
 		}
 		for path, want := range had.Responses {
 			delete(want, "from") // the period that is judged ends at the moment of the request

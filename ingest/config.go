@@ -92,7 +92,10 @@ func (c Config) serverTLS() servertls.Config {
 
 // Default is the configuration when no source says anything.
 func Default() Config {
-	return Config{MSFVersion: "1", HLS: HLS{Part: hlsindex.DefaultPart}, ACME: certs.DefaultAuthority, Logging: logging.Default}
+	return Config{
+		MSFVersion: "1", HLS: HLS{Part: hlsindex.DefaultPart}, ACME: certs.DefaultAuthority, Logging: logging.Default,
+		Limits: limitSettings{AccountBroadcasts: 100, AccountBitrate: 500e6},
+	}
 }
 
 // relays returns the URLs of all relays, the best first.

@@ -21,9 +21,6 @@ func (s *Server) listen(ctx context.Context, g *errgroup.Group) error {
 		return err
 	}
 	store := certificates.Store
-	if s.cfg.API != "" && s.cfg.Limits.AccountBroadcasts == 0 {
-		s.log.Warn("configuration", "warning", "one account can take all slots and memory that the others do not use: set limits.account_broadcasts and limits.account_bitrate")
-	}
 	g.Go(func() error { return s.keepRoom(ctx) })
 	if err := s.listenTCP(ctx, g, "rtmp", s.cfg.RTMP, s.serveRTMP); err != nil {
 		return fmt.Errorf("RTMP: %w", err)

@@ -126,7 +126,7 @@ func TestSandboxIsOnByDefault(t *testing.T) {
 	startOn(t, nil, "--ffmpeg-sandbox=off").expect(t, sandbox.Isolation...)
 }
 
-// A setup that worked without a sandbox still starts, and loses only the mechanism that is in its way.
+// With auto, a setup that needs more than the sandbox allows still starts, and loses only the mechanism that is in its way.
 func TestSetupsThatNeedMore(t *testing.T) {
 	testtool.Slow(t)
 	ffmpeg := needSandbox(t)
@@ -134,8 +134,8 @@ func TestSetupsThatNeedMore(t *testing.T) {
 		logo := t.TempDir() + "/logo.bmp"
 		must(t, exec.Command(ffmpeg, "-v", "error", "-f", "lavfi", "-i", "color=s=16x16", "-frames:v", "1", logo).Run())
 		filter := "--ffmpeg-filter=null[video];movie=" + logo + "[logo];[video][logo]overlay"
-		startOn(t, nil, filter).expect(t, sandbox.Landlock)
-		startOn(t, nil, filter, "--ffmpeg-sandbox=require").expectExit(t, "Permission denied")
+		startOn(t, nil, filter, "--ffmpeg-sandbox=auto").expect(t, sandbox.Landlock)
+		startOn(t, nil, filter).expectExit(t, "Permission denied")
 		startOn(t, nil, filter, "--ffmpeg-allow="+logo).expect(t)
 	})
 	t.Run("the network", func(t *testing.T) {
@@ -143,13 +143,13 @@ func TestSetupsThatNeedMore(t *testing.T) {
 		must(t, err)
 		defer func() { _ = listener.Close() }()
 		program := wrapper(t, fmt.Sprintf(": >/dev/tcp/127.0.0.1/%d\nexec %s \"$@\"", listener.Addr().(*net.TCPAddr).Port, ffmpeg))
-		s := startOn(t, nil, program)
+		s := startOn(t, nil, program, "--ffmpeg-sandbox=auto")
 		if strings.Contains(s.log, "mechanisms=landlock ") { // since Linux 6.7, Landlock denies TCP too
 			s.expect(t, sandbox.Landlock, sandbox.Seccomp)
 		} else {
 			s.expect(t, sandbox.Seccomp)
 		}
-		startOn(t, nil, program, "--ffmpeg-sandbox=require").expectExit(t, "seccomp is required")
+		startOn(t, nil, program).expectExit(t, "without seccomp")
 	})
 }
 
@@ -161,9 +161,9 @@ func TestHostsThatLackMechanisms(t *testing.T) {
 		return &seccomp.Policy{DefaultAction: seccomp.ActionAllow, Syscalls: []seccomp.SyscallGroup{missing}}
 	}
 	old := without("landlock_create_ruleset")
-	startOn(t, old).expect(t, sandbox.Landlock)
-	startOn(t, old, "--ffmpeg-sandbox=require").expectExit(t, "landlock is required: not available on this host")
-	startOn(t, without("landlock_create_ruleset", "seccomp", "setpriority")).expect(t, sandbox.Landlock, sandbox.Seccomp, sandbox.Nice)
+	startOn(t, old, "--ffmpeg-sandbox=auto").expect(t, sandbox.Landlock)
+	startOn(t, old).expectExit(t, "without landlock, ffmpeg can read this user's files")
+	startOn(t, without("landlock_create_ruleset", "seccomp", "setpriority"), "--ffmpeg-sandbox=auto").expect(t, sandbox.Landlock, sandbox.Seccomp, sandbox.Nice)
 }
 
 // The transcoder gets its whole sandbox under the system call filter of each unit that runs it.

@@ -92,9 +92,8 @@ func Default() Control {
 		Account: AccountLimits{
 			Calls: 50, TokenCalls: 2000, Streams: 10_000, NameBytes: 1 << 20, StreamKeys: 20_000, Tokens: 200_000, ClosedTokens: 20_000, Waiting: 50_000,
 			IdempotencyKeys: 200_000,
-			Transcoding:     true,
 		},
-		HLSWithSeats: true, CallsPerAddress: 20, WrongKeysPerAddress: 5, StatusName: "moqmesh", AlertFormat: "json",
+		CallsPerAddress: 20, WrongKeysPerAddress: 5, StatusName: "moqmesh", AlertFormat: "json",
 		ACME: certs.DefaultAuthority, Log: logging.Default, ShutdownPatience: 10 * time.Second,
 	}
 }

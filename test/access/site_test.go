@@ -61,6 +61,7 @@ func newSite(t *testing.T) *site {
 	f.Transcoder.Set(testfleet.Settings{"ladder": "32p:10k", "limits.broadcasts": 20})
 	// The longest interval gives a cached thumbnail the best chance to reach the wrong stream.
 	f.Transcoder.Set(testfleet.Settings{"thumbnails.broadcasts": "all", "thumbnails.interval": "1m", "thumbnails.decoders": 4})
+	f.Control.Set(testfleet.Settings{"account.transcoding": true})
 	f.Start(t, f.Control)
 	f.StartRelays(t)
 	f.Start(t, f.HLS, f.Transcoder, f.Archive)

@@ -107,7 +107,7 @@ func TestArchiveInAFleet(t *testing.T) {
 	t.Parallel()
 	f := testfleet.New(t, testfleet.Options{})
 	f.Start(t, f.Control)
-	stream := f.OpenAccount(t, `{"namespace":"cam.hang","seats":1,"record":true}`)
+	stream := f.OpenAccount(t, `{"namespace":"cam.hang","seats":1,"hls_access":"always","record":true}`)
 	f.StartRelays(t)
 	origin, key, scope, archive, hls := f.Origin.Addr, f.Account, f.Scope, f.Archive, f.HLS
 	startUsageAgent(t, f, "archive1", archive)

@@ -42,7 +42,7 @@ func runFleet(t *testing.T, s *site) {
 		return jsonAPI{client, "https://" + controls[instance].addr("https"), strings.TrimSpace(key)}
 	}
 	var account, stream, streamKey struct{ ID, Key string }
-	must(t, api(0, string(operatorKey)).call("POST", "/v1/accounts", nil, &account))
+	must(t, api(0, string(operatorKey)).call("POST", "/v1/accounts", object{"max_transcoded_streams": nil}, &account))
 	must(t, api(0, account.Key).call("POST", "/v1/streams", object{"namespace": "demo/cam", "public": true, "record": true, "rewind": true, "transcode": true}, &stream))
 	must(t, api(0, account.Key).call("POST", "/v1/streams/"+stream.ID+"/keys", nil, &streamKey))
 

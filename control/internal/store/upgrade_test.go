@@ -47,10 +47,13 @@ func firstBackup(t *testing.T, name string) []byte {
 // null is a column without a value or with its default, such as one that a later schema added.
 var null = regexp.MustCompile(`("[a-z_]+":null|"role":0),?`)
 
+// safeDefault is a column that a migration fills in where nobody has chosen. TestSafeDefaultsAreMigrated checks the values.
+var safeDefault = regexp.MustCompile(`"(hls_access":"(unless_limited)?"|max_transcoded_streams":[01]),`)
+
 // rows are those of a backup, without the revisions, which rise when it is restored.
 func rows(backup []byte) (all []string) {
 	for l := range strings.Lines(string(backup)) {
-		l = strings.ReplaceAll(null.ReplaceAllString(l, ""), ",}", "}")
+		l = strings.ReplaceAll(null.ReplaceAllString(safeDefault.ReplaceAllString(l, ""), ""), ",}", "}")
 		if strings.HasPrefix(l, `{"table":`) && !strings.HasPrefix(l, `{"table":"revisions"`) {
 			all = append(all, l)
 		}

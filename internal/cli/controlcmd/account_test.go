@@ -65,7 +65,7 @@ func TestAccounts(t *testing.T) {
 	}{
 		{"account", cli.ExitOK, "Example TV  active  -            10           5000 GB"},
 		{"account|--json", cli.ExitOK, `"max_viewers":10`},
-		{"account|show|Example TV", cli.ExitOK, "viewers          0 of 10"},
+		{"account|show|Example TV", cli.ExitOK, "viewers             0 of 10"},
 		{"account|show|" + scope[1] + "|--json", cli.ExitOK, `"streams":1`},
 		{"account|change|Example TV|--max-viewers|none|--max-streams|1", cli.ExitOK, ""},
 		{"stream|create|demo/other|--account|" + scope[1], cli.ExitFailed, "limit of 1 streams"},

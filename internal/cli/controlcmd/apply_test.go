@@ -5,8 +5,6 @@ import (
 	"path/filepath"
 	"strings"
 	"testing"
-
-	"github.com/moqmesh/moqmesh/control/conf"
 )
 
 const applied = `# ours
@@ -131,7 +129,7 @@ func TestApplyAtTheLimit(t *testing.T) {
 
 // TestApplyPermitsOnlyWantedTranscoding: the API forbids new accounts to transcode, and a file lifts that only by asking for it.
 func TestApplyPermitsOnlyWantedTranscoding(t *testing.T) {
-	api, key := startControl(t, func(c *conf.Control) { c.Account.Transcoding = false })
+	api, key := startControl(t)
 	c, file := controlTool{t, api, key}, filepath.Join(t.TempDir(), "accounts.json")
 	if err := os.WriteFile(file, []byte(`{"accounts":[{"name":"A"},{"name":"B","streams":[{"namespace":"cam","transcode":true}]}]}`), 0o600); err != nil {
 		t.Fatal(err)

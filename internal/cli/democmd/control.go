@@ -28,7 +28,7 @@ func (d *demoRun) openStream(ctx context.Context) (id string, err error) {
 		return "", err
 	}
 	api := controlapi.Client{Base: &url.URL{Scheme: "http", Host: d.api}, Key: key}
-	account, _, err := api.AddAccount(ctx, map[string]any{"name": "demo"})
+	account, _, err := api.AddAccount(ctx, map[string]any{"name": "demo", "max_transcoded_streams": nil})
 	if err != nil {
 		return "", fmt.Errorf("open an account: %w", err)
 	}

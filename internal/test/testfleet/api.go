@@ -87,7 +87,7 @@ func (f *Fleet) Call(t *testing.T, method, path, key string, body any) (response
 // OpenAccount creates the fleet's account, and a stream with the given settings, whose id it returns.
 func (f *Fleet) OpenAccount(t *testing.T, stream string) (id string) {
 	t.Helper()
-	account := f.Call(t, "POST", "/v1/accounts", OperatorKey, "{}")
+	account := f.Call(t, "POST", "/v1/accounts", OperatorKey, `{"max_transcoded_streams": null}`)
 	f.Account, f.Scope = account["key"].(string), account["scope"].(string)
 	return f.Call(t, "POST", "/v1/streams", f.Account, stream)["id"].(string)
 }

@@ -13,9 +13,7 @@ type Service struct {
 
 // Ingest returns the settings of an ingest.
 func (p Plan) Ingest(s Service) Layers {
-	l := p.service(IngestPart, s).With(Values{"rtmp": s.Listen})
-	l.Defaults["limits.account_broadcasts"], l.Defaults["limits.account_bitrate"] = 100, "500Mbps"
-	return l
+	return p.service(IngestPart, s).With(Values{"rtmp": s.Listen})
 }
 
 // Archive returns the settings of an archive.

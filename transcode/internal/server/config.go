@@ -87,7 +87,7 @@ const (
 func Default() Config {
 	return Config{
 		Ladder: ladder.Default, Cost: standbyCost, Linger: 10 * time.Second,
-		FFmpeg:     FFmpeg{Path: "ffmpeg", Encoder: ffmpeg.DefaultEncoder, Sandbox: sandboxAuto},
+		FFmpeg:     FFmpeg{Path: "ffmpeg", Encoder: ffmpeg.DefaultEncoder, Sandbox: sandboxRequire},
 		Limits:     Limits{Memory: 1 << 30},
 		Thumbnails: defaultThumbnails,
 		SessionLog: httpgate.DefaultSessionLog, Logging: logging.Default,

@@ -76,7 +76,8 @@ func (c Config) tryFFmpeg(ctx context.Context) (_ confined, found config.Problem
 		return confined{}, found
 	}
 	for _, m := range sandbox.Isolation {
-		found.AddIf(c.FFmpeg.Sandbox == sandboxRequire && lacking[m] != nil, sandboxKey, "%s is required: %v", m, lacking[m])
+		found.AddIf(c.FFmpeg.Sandbox == sandboxRequire && lacking[m] != nil, sandboxKey,
+			"without %s, %s (%v); if you trust all publishers, set this to %q", m, exposures[m], lacking[m], sandboxAuto)
 	}
 	toneMapErr := program.CheckToneMap(ctx)
 	program.NoToneMap = toneMapErr != nil
