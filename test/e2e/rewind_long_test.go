@@ -34,6 +34,7 @@ func TestFirefoxRewinds(t *testing.T) {
 			testproc.Terminate(t, publisher)
 			p.Become(t, player+`.ended`)
 			addPlayer(t, p, source)
+			playLastShow(t, p)
 			awaitReplayFrames(t, p)
 			expect(t, p, `[`+player+`.streamType, part("canvas").hidden]`, fmt.Sprint("on-demand,", engine == "MSE"))
 			p.Evaluate(t, player+`.currentTime = `+player+`.duration - 3`, nil)

@@ -18,7 +18,7 @@ import (
 )
 
 // TestPlayerRewinds: through two relays a viewer seeks with the keyboard, pauses, goes back to live, and watches the recording to
-// its end. Who comes after the end gets it from its start, also by its id. One page decodes with WebCodecs over WebTransport, the other with Media
+// its end. Who comes after the end can play it from its start, also by its id. One page decodes with WebCodecs over WebTransport, the other with Media
 // Source Extensions over a WebSocket.
 func TestPlayerRewinds(t *testing.T) {
 	t.Parallel()
@@ -68,6 +68,7 @@ func TestPlayerRewinds(t *testing.T) {
 		p.Become(t, player+`.ended && `+player+`.currentTime === `+player+`.duration && `+player+`.duration > held + 1`)
 		add(scheme, p)
 		p.Evaluate(t, player+`.addEventListener("playing", () => { window.began ??= `+player+`.currentTime; })`, nil)
+		playLastShow(t, p)
 		awaitReplayFrames(t, p)
 		expect(t, p, `[began < 1, `+player+`.streamType, part("#golive").hidden]`, "true,on-demand,true")
 		p.Evaluate(t, `part("#seek").focus()`, nil)
@@ -96,7 +97,7 @@ func TestPlayerCrossesRuns(t *testing.T) {
 	pages[0].Become(t, player+`.seekable.length === 1 && `+player+`.seekable.end(0) > 3`)
 	testproc.Terminate(t, first)
 	testmedia.Publish(t, origin, name, loopClip(t, "-c copy"))
-	pages[0].Become(t, player+`.videoWidth === 320`) // a viewer who came between the runs would get the recording from its start
+	pages[0].Become(t, player+`.videoWidth === 320`)
 	pages[1].Evaluate(t, `(({ addSourceBuffer }) => {
 		MediaSource.prototype.addSourceBuffer = function (type) { window.buffers = this.sourceBuffers; return addSourceBuffer.call(this, type); };
 	})(MediaSource.prototype)`, nil)
@@ -116,6 +117,13 @@ func TestPlayerCrossesRuns(t *testing.T) {
 		p.Evaluate(t, player+`.seekToLive()`, nil)
 		awaitFrames(t, p)
 	}
+}
+
+// playLastShow waits until the player offers the last show, and takes the offer.
+func playLastShow(t *testing.T, p testbrowser.Page) {
+	t.Helper()
+	p.Become(t, player+`.state === "offline" && !`+player+`.shadowRoot.getElementById("lastshow").hidden`)
+	p.Click(t, "#lastshow")
 }
 
 // awaitReplayFrames waits for ten more pictures of a recording.

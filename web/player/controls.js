@@ -37,6 +37,9 @@ const STEP = 0.1;
  * @property {string} poster its URL; "" = none now
  * @property {import("./seekbar.js").Position | null} position null: it cannot seek
  * @property {boolean} behindLive it can go back to the live broadcast
+ * @property {boolean} offered nothing is live, and the last show can be played
+ * @property {boolean} recorded a recording is on screen
+ * @property {boolean} missesLive the broadcast has come on the air meanwhile
  * @property {boolean} audible
  * @property {boolean} blocked the browser wants a click before it plays sound
  * @property {string} silent why the audio cannot be played; "" = it can
@@ -65,6 +68,9 @@ export class Controls {
   #spinner = make("div", { id: "spinner", part: "spinner" });
   #state = make("p", { id: "state", role: "status", part: "state" });
   #resume = button("resume");
+  #lastShow = button("lastshow");
+  #recording = make("span", { id: "recording", part: "recording" });
+  #liveNow = button("livenow");
   #unmute = button("unmute");
   #note = make("p", { id: "note", "aria-live": "polite", part: "note" });
   #facts = make("pre", { id: "facts", hidden: "", part: "facts" });
@@ -84,7 +90,8 @@ export class Controls {
   #full = button("full");
   #stage = make("div", { id: "stage", tabindex: "-1" }, // so that keys work after a click on the picture
     this.canvas, this.video, this.#poster,
-    make("div", { id: "middle", part: "middle" }, this.#spinner, this.#resume, this.#state),
+    make("div", { id: "middle", part: "middle" }, this.#spinner, this.#resume, this.#state, this.#lastShow),
+    make("div", { id: "corner", "aria-live": "polite" }, this.#recording, this.#liveNow),
     this.#unmute, this.#note, this.#facts,
     make("div", { id: "bar", part: "bar" }, this.#seekBar.slider, this.#play, this.#sound, this.#volume, this.#seekBar.time, this.#goLive,
       this.#badge, this.#settings.button, this.#settings.panel, this.#details, this.#float, this.#full));
@@ -103,7 +110,8 @@ export class Controls {
     this.#sound.onclick = actions.toggleSound;
     this.#resume.onclick = () => this.#vanishing(actions.togglePlay);
     this.#unmute.onclick = () => this.#vanishing(() => actions.setVolume(this.#view?.volume ?? 1));
-    this.#goLive.onclick = () => this.#vanishing(actions.seekToLive);
+    this.#lastShow.onclick = () => this.#vanishing(() => actions.seek(0));
+    this.#goLive.onclick = this.#liveNow.onclick = () => this.#vanishing(actions.seekToLive);
     this.#details.onclick = () => this.#toggleDetails();
     this.#float.onclick = actions.toggleFloating;
     this.canvas.onclick = this.video.onclick = () => { if (this.#view?.blocked) actions.setVolume(this.#view.volume); };
@@ -131,6 +139,12 @@ export class Controls {
     this.#spinner.hidden = !isBusy(state);
     this.#resume.hidden = !stopped;
     label(this.#resume, "play", words.play);
+    this.#lastShow.hidden = !view.offered;
+    setText(this.#lastShow, words.lastShow);
+    this.#recording.hidden = !view.recorded;
+    setText(this.#recording, words.recording);
+    this.#liveNow.hidden = !view.missesLive;
+    setText(this.#liveNow, words.liveNow);
     this.#unmute.hidden = !view.blocked || !isPlaying(state);
     label(this.#unmute, "mute", words.unmute);
     setText(/** @type {Node} */ (this.#unmute.lastChild), words.unmute);

@@ -204,7 +204,7 @@ export class Pipeline {
     return fill(text, { name, position, reason: state === "unsupported" ? this.screen.failures.video : reason });
   }
 
-  /** What the controls show of tracks and their faults. @param {Words} words */
+  /** What the controls show of tracks, their faults, and recordings. @param {Words} words */
   tracks(words) {
     const { film, rewind, failures } = this.screen, { video, audio, selected } = this.offer, steps = video.list.length;
     const optional = steps > 0 && this.hasAudio; // the video is
@@ -213,6 +213,8 @@ export class Pipeline {
       blocked: this.#volume > 0 && !this.output.audible && this.hasAudio, silent: this.hls ? "" : failures.audio,
       qualities: videoLabels(video.list).concat(optional ? words.audioOnly : []), quality: optional && film.audioOnly ? steps : selected,
       slow: receiving && film.slow, audioOnly: receiving && optional && video.now < 0 && (film.slow || film.audioOnly),
+      offered: !this.hls && this.#state === "offline" && rewind.offered, missesLive: !this.hls && rewind.missesLive,
+      recorded: this.hls ? this.hls.complete : rewind.playback !== null,
       resumedLive: !this.hls && rewind.resumedLive, audioTracks: audioLabels(audio.list), audioTrack: audio.now,
     };
   }

@@ -54,7 +54,8 @@ export class Rewind {
   #seen = 0; // when the replay that plays was last announced
   #pinned; // the run that the page has asked for, until the viewer goes live
   #fresh = true; // nothing has played yet
-  #start = 0; // where a recording begins that plays by itself
+  #start = 0; // where the page has asked a recording to begin, before there was one
+  #missed = false; // the broadcast has been off the air while the recording played
   #paused = false;
   #held = /** @type {number | null} */ (null); // where the live broadcast was paused; the recording may lag, or have a gap there
   #fallback = -Infinity; // until when the recording is on probation; Infinity: the pause has not ended yet
@@ -85,14 +86,14 @@ export class Rewind {
   /** From when to when the player can seek; null: it cannot. @returns {[number, number] | null} */
   get seekable() {
     if (this.#bookmark) return this.#bookmark.seekable;
-    const span = this.#span;
+    const span = this.#early ? null : this.#span;
     return span && [this.#seconds(span[0]), this.#seconds(span[1])];
   }
 
   /** null: there is no recording to tell it by. */
   get currentTime() {
     if (this.#bookmark) return this.#bookmark.currentTime;
-    const position = this.#position;
+    const position = this.#early ? null : this.#position;
     return position === null ? null : this.#seconds(position);
   }
 
@@ -110,7 +111,7 @@ export class Rewind {
 
   /** Whether the recording has an end. */
   get complete() {
-    return this.#span !== null && this.#replay?.ended === true;
+    return !this.#early && this.#span !== null && this.#replay?.ended === true;
   }
 
   get seeking() {
@@ -120,6 +121,16 @@ export class Rewind {
   /** Whether it plays a recording, and could show the live broadcast instead. */
   get behindLive() {
     return this.playback !== null && this.#live.announced !== null;
+  }
+
+  /** Whether the viewer waits for a broadcast, and a seek would play its last show. */
+  get offered() {
+    return this.#early && this.#span !== null && this.#replay?.ended === true;
+  }
+
+  /** Whether a broadcast has come on the air while a recording plays. */
+  get missesLive() {
+    return this.behindLive && this.#missed;
   }
 
   /** @returns {import("./state.js").Recording | null} null: it shows the live broadcast, if there is one */
@@ -218,9 +229,10 @@ export class Rewind {
     this.#keepPlace(now);
     if (live.announced !== null && !this.#pinned) this.#fresh = false;
     const span = this.#span;
-    if (this.#fresh && span && (this.#pinned || this.#replay?.ended)) {
+    if (this.#fresh && span && (this.#pinned || this.#start > 0 && this.#replay?.ended)) {
       this.#play(Math.min(Math.max(Number(this.#origin) + this.#start * 1000, span[0]), span[1]));
     }
+    this.#missed = this.playback !== null && (this.#missed || live.announced === null || this.complete);
     this.#countStall(now);
     this.playback?.tick();
     const tooMuch = this.#options.quality.slow || this.#stalled >= PATIENCE;
@@ -264,6 +276,11 @@ export class Rewind {
     const waits = !this.#paused && this.playback?.stalled && this.#recordings.connection?.link.signal.aborted === false;
     if (waits && now < this.#fallback) this.#stalled += now - this.#judged;
     this.#judged = now;
+  }
+
+  /** Whether the viewer has come while nothing is live, and has asked for no recording. */
+  get #early() {
+    return this.#fresh && !this.#pinned && this.#live.announced === null;
   }
 
   /** The replay with which the timeline ends. */

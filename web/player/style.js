@@ -29,6 +29,11 @@ export const style = styleSheet(`
   #unmute { padding: 0 14px 0 10px }
   #note { margin-right: 8px; padding: 8px; border-radius: 4px; pointer-events: none }
   #unmute:not([hidden]) + #note { top: 56px }
+  #lastshow { padding: 0 18px; border: 1px solid #fff8; background: #000a; pointer-events: auto }
+  #corner { position: absolute; inset: 8px 8px auto auto; display: grid; gap: 6px; justify-items: end; max-width: calc(100% - 16px); pointer-events: none }
+  #recording { padding: 4px 10px; border-radius: 4px; background: #000b; line-height: 32px }
+  #livenow { padding: 0 16px; background: #c00; font-weight: 600; pointer-events: auto }
+  #corner:has(> :not([hidden])) ~ #facts { top: 100px }
   .audio-only :is(canvas, video) { opacity: .3 }
   #facts { position: absolute; inset: 8px 8px auto auto; max-width: calc(100% - 32px); overflow: hidden; margin: 0; padding: 8px; border-radius: 4px; background: #000b; font-size: 12px }
 

@@ -193,8 +193,9 @@ class FakeEngine {
   async begin({ codec }) { if (codec === this.refuses) throw new Error("no decoder"); }
 }
 
-/** A player at a relay. live: what it knows of the live broadcast. */
-async function watching(recording = {}, { pinned: run = "", connecting = 0, ...facts } = {}) {
+/** A player at a relay. live: what it knows of the live broadcast. Without one, the viewer takes the offer of the last show,
+ * unless it waits. */
+async function watching(recording = {}, { pinned: run = "", connecting = 0, waits = false, ...facts } = {}) {
   const clock = new FakeClock(), engine = new FakeEngine(), quality = new Selection(), failed = [];
   const live = { announced: null, ended: false, run: "", edge: null, position: null, qualities: { list: [], now: -1 }, ...facts };
   const rewind = new Rewind(live, engine, { clock, run, quality, audioTrack: () => "", came() {}, changed() {}, failed: (r) => failed.push(r.name) });
@@ -211,6 +212,7 @@ async function watching(recording = {}, { pinned: run = "", connecting = 0, ...f
   await pass(connecting);
   connect(session);
   await pass(RTT);
+  if (rewind.offered && !waits) rewind.seek(0);
   return { clock, engine, live, rewind, session, pass, connect, failed, link, quality };
 }
 
@@ -298,6 +300,29 @@ test("a pause in a gap of the recording keeps the position until playback resume
   rewind.paused = false;
   await pass(1000);
   near(rewind.currentTime, 207);
+});
+
+test("a viewer who comes early is offered the last show, and sees the next one live", async () => {
+  const { rewind, live, session, pass } = await watching({}, { waits: true });
+  await pass(5000);
+  assert.deepEqual([rewind.offered, rewind.state, rewind.seekable, rewind.currentTime, session.fetched], [true, null, null, null, []]);
+  Object.assign(live, { ...LIVE, run: "r2" });
+  await pass(RTT);
+  assert.deepEqual([rewind.offered, rewind.state, live.suspended], [false, null, false]);
+});
+
+test("a viewer of the last show is told for good that the next one is live, and one who has rewound it is not", async () => {
+  const { rewind, live, pass } = await watching();
+  await pass(1000);
+  assert.deepEqual([rewind.state, rewind.missesLive], ["running", false]);
+  Object.assign(live, { ...LIVE, run: "r2" });
+  await pass(60_000);
+  assert.deepEqual([rewind.state, rewind.missesLive], ["running", true]);
+
+  const present = await watching({ ended: false }, LIVE);
+  present.rewind.seek(10);
+  await present.pass(1000);
+  assert.deepEqual([present.rewind.behindLive, present.rewind.missesLive], [true, false]);
 });
 
 test("a broadcast that has ended plays from its start, across a change of format and a gap, to its end", async () => {

@@ -37,6 +37,18 @@ export type View = {
      * it can go back to the live broadcast
      */
     behindLive: boolean;
+    /**
+     * nothing is live, and the last show can be played
+     */
+    offered: boolean;
+    /**
+     * a recording is on screen
+     */
+    recorded: boolean;
+    /**
+     * the broadcast has come on the air meanwhile
+     */
+    missesLive: boolean;
     audible: boolean;
     /**
      * the browser wants a click before it plays sound

@@ -127,7 +127,7 @@ export declare class Pipeline {
     }): import("./state.js").State;
     /** The state in words. @param {Words} words */
     describe(words: Words): string;
-    /** What the controls show of tracks and their faults. @param {Words} words */
+    /** What the controls show of tracks, their faults, and recordings. @param {Words} words */
     tracks(words: Words): {
         blocked: boolean;
         silent: any;
@@ -135,6 +135,9 @@ export declare class Pipeline {
         quality: any;
         slow: any;
         audioOnly: any;
+        offered: any;
+        missesLive: any;
+        recorded: boolean;
         resumedLive: any;
         audioTracks: string[];
         audioTrack: any;

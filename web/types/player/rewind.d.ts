@@ -35,6 +35,10 @@ export declare class Rewind {
     get seeking(): boolean;
     /** Whether it plays a recording, and could show the live broadcast instead. */
     get behindLive(): boolean;
+    /** Whether the viewer waits for a broadcast, and a seek would play its last show. */
+    get offered(): boolean;
+    /** Whether a broadcast has come on the air while a recording plays. */
+    get missesLive(): boolean;
     /** @returns {import("./state.js").Recording | null} null: it shows the live broadcast, if there is one */
     get state(): import("./state.js").Recording | null;
     /** A pause keeps the position, if there is a recording and the line carries it. @param {boolean} paused */

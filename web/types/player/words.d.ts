@@ -29,6 +29,9 @@ export declare const WORDS: {
     position: string;
     behindLive: string;
     backToLive: string;
+    lastShow: string;
+    recording: string;
+    liveNow: string;
     soundOn: string;
     soundOff: string;
     unmute: string;
