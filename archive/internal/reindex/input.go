@@ -35,10 +35,7 @@ func open(ctx context.Context, t *store.Track) *input {
 	format := catalog.Rendition(t.Name, t.Format())
 	described, err := container.Describe(format, nil)
 	if errors.Is(err, container.ErrNeedsFrame) {
-		for f := range t.Stored(ctx, groups[0].Number) {
-			described, err = container.Describe(format, f.Payload)
-			break
-		}
+		described, err = container.Describe(format, firstPayload(ctx, t, groups[0].Number))
 	}
 	if err != nil {
 		return nil
@@ -60,6 +57,16 @@ func open(ctx context.Context, t *store.Track) *input {
 		}
 	}
 	return in
+}
+
+// firstPayload returns that of a stored group; nil = it cannot be read, which the store has logged.
+func firstPayload(ctx context.Context, t *store.Track, group uint64) []byte {
+	for f, err := range t.Stored(ctx, group) {
+		if err == nil {
+			return f.Payload
+		}
+	}
+	return nil
 }
 
 // advance goes on to the next frame, and reports whether there is one.

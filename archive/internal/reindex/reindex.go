@@ -69,11 +69,8 @@ func Missing(ctx context.Context, run *store.Run, listed hlsindex.Catalog, cache
 // zeroOf returns the date that a stored index gives to the time 0; zero = it cannot be read.
 func zeroOf(ctx context.Context, index *store.Track) time.Time {
 	group, _ := index.Highest()
-	for f := range index.Stored(ctx, group) {
-		if records, _ := new(hlsindex.Decoder).Decode(f.Payload); len(records) > 0 {
-			return time.UnixMilli(records[0].Date - records[0].PTS)
-		}
-		break
+	if records, err := new(hlsindex.Decoder).Decode(firstPayload(ctx, index, group)); err == nil && len(records) > 0 {
+		return time.UnixMilli(records[0].Date - records[0].PTS)
 	}
 	return time.Time{}
 }
