@@ -66,6 +66,9 @@ func (e *encoder) Sample(t *media.Track, s media.Sample) error {
 		e.b.input.Sample(e.heard, t, s)
 		e.meter.add(e.heard, t, s)
 		e.checkKeysLocked(t, s)
+		if t.Video {
+			e.b.lease.noteVideo(len(s.Payload), s.Key)
+		}
 		err := w.Sample(e.heard, t, s)
 		if errors.Is(err, moq.ErrEvicted) { // its newest groups alone have passed the ceiling of its cache
 			e.b.lease.overflow(e.heard)

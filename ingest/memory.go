@@ -17,11 +17,32 @@ const (
 )
 
 // newCache returns the cache for one broadcast. Its capacity, which [room.trimLocked] sets, drops only groups that are some
-// seconds old, so viewers can always finish theirs. Its ceiling is for an encoder that sends faster than real time.
+// seconds old, so viewers can always finish theirs. Its ceiling is for an encoder that sends faster than real time; see
+// [lease.noteVideo].
 func (r *room) newCache() *moq.Cache {
 	cache := moq.NewCache(cacheSize)
-	cache.Share(min(r.memoryLimit/2, 2*cacheSize), func(string) string { return "" }, func(string, int) {})
+	cache.Share(r.cacheCeiling(0), func(string) string { return "" }, func(string, int) {})
 	return cache
+}
+
+// cacheCeiling returns that of a broadcast whose largest group of video has so many bytes. A broadcast cannot do without its newest
+// group, so long groups may take all of the memory.
+func (r *room) cacheCeiling(largestGroup int64) int64 {
+	return min(max(r.memoryLimit/2, largestGroup+largestGroup/2), r.memoryLimit, 2*cacheSize)
+}
+
+// noteVideo raises the ceiling of the cache as far as the groups need it. Call it before a sample of video is published.
+func (l *lease) noteVideo(bytes int, key bool) {
+	l.update(func(r *room) {
+		if key {
+			l.group = 0
+		}
+		l.group += int64(bytes)
+		if l.group > l.largestGroup {
+			l.largestGroup = l.group
+			l.cache.SetCeiling(r.cacheCeiling(l.largestGroup))
+		}
+	})
 }
 
 // need returns the bytes that a broadcast takes now.

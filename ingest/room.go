@@ -54,6 +54,8 @@ type lease struct {
 	queued      int64 // bytes in the buffers of its protocol
 	undelivered int64 // bytes that were received since the last sample
 	recent      int64 // bytes of its last samples; halved every second
+
+	group, largestGroup int64 // bytes of video since the last key frame, and the most that there have been
 }
 
 // newRoom returns the room of an ingest with a memory budget. Broadcasts get half of that. The rest is for the program, for

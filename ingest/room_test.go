@@ -7,20 +7,21 @@ import (
 	"github.com/moqmesh/moqmesh/moq"
 )
 
-// feed is a broadcast in a room, with a key frame every 2 s.
+// feed is a broadcast in a room, by default with a key frame every 2 s.
 type feed struct {
 	*lease
-	track   *moq.TrackWriter
-	group   *moq.GroupWriter
-	frames  int
-	evicted *limitError
+	track    *moq.TrackWriter
+	group    *moq.GroupWriter
+	frames   int
+	keyEvery int // seconds
+	evicted  *limitError
 }
 
 const framesPerSecond = 10
 
 func newFeed(t *testing.T, r *room, now time.Time, account string) *feed {
 	t.Helper()
-	f, cache := new(feed), r.newCache()
+	f, cache := &feed{keyEvery: 2}, r.newCache()
 	var refused *limitError
 	f.lease, refused = r.admit(now, account, cache, func(why *limitError) { f.evicted = why })
 	if refused != nil {
@@ -65,7 +66,9 @@ func runFeeds(t *testing.T, r *room, now time.Time, seconds int, rates map[*feed
 
 func (f *feed) write(t *testing.T, now time.Time, payload []byte) {
 	t.Helper()
-	if f.frames%(2*framesPerSecond) == 0 {
+	key := f.frames%(f.keyEvery*framesPerSecond) == 0
+	f.noteVideo(len(payload), key)
+	if key {
 		if f.group != nil {
 			must(t, f.group.Close())
 		}
@@ -108,6 +111,22 @@ func TestCachesShrinkBeforeAnybodyIsClosed(t *testing.T) {
 	for f := range rates {
 		if f.number <= 9 && f.evicted != nil {
 			t.Errorf("broadcast %d, which ran before, is closed", f.number)
+		}
+	}
+}
+
+// Each needs 27 s of its 7 Mbit/s, which is more than half of the memory for broadcasts.
+func TestLongGroupsCloseNoMoreThanNecessary(t *testing.T) {
+	r, now := newRoom(64<<20, limitSettings{}), time.Unix(1000, 0)
+	rates := make(map[*feed]int)
+	for range 4 {
+		f := newFeed(t, r, now, "a")
+		f.keyEvery, rates[f] = 24, 7e6
+	}
+	runFeeds(t, r, now, 100, rates)
+	for f := range rates {
+		if closed := f.evicted != nil; closed != (f.number > 1) {
+			t.Errorf("broadcast %d is closed: %t", f.number, closed)
 		}
 	}
 }
