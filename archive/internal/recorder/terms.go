@@ -55,6 +55,9 @@ func (r *recording) open(id string) (*store.Run, error) {
 	}
 	if late {
 		p.Resumed = now.UnixMilli()
+		if r.source.since.IsZero() && !taken && !rule.HandedOver { // it may well have begun later, while the archive was down
+			p.Resumed = max(rule.Since.UnixMilli(), deleted.UnixMilli())
+		}
 	}
 	return s.BeginAs(r.name, id, p)
 }
@@ -74,7 +77,7 @@ func (r *recording) resume(run *store.Run, late bool, deleted time.Time) (*store
 }
 
 // findFloor sets the lowest group that the copy may store. If recording has begun in the middle of the broadcast, that is the
-// newest one. The caller calls release once it has subscribed, so that the group stays in the cache.
+// newest one, or if that was a while ago the first that has been sent since. The caller calls release once it has subscribed, so that the group stays in the cache.
 func (c *trackCopy) findFloor(ctx context.Context) (release func(), err error) {
 	p := c.run.Provenance()
 	floor, known := p.Floors[c.name]
@@ -83,6 +86,8 @@ func (c *trackCopy) findFloor(ctx context.Context) (release func(), err error) {
 	}
 	release = func() {}
 	if c.run.Track(c.name) != nil || mayPrecedeRecording(p) { // else all that it gets is newer
+		resumed := time.UnixMilli(p.Resumed)
+		behind := time.Since(resumed) > edgeWait
 		wakec := make(chan struct{}, 1)
 		sub, err := c.broadcast.Subscribe(moq.TrackKey{Name: c.name}, moq.SubscribeOptions{Start: moq.Start{NoEarlier: true}, Relayed: true}, func() { signal(wakec) })
 		if err != nil {
@@ -92,6 +97,9 @@ func (c *trackCopy) findFloor(ctx context.Context) (release func(), err error) {
 		c.floor, err = c.newestGroup(ctx, sub, wakec)
 		if err != nil {
 			return release, err
+		}
+		if behind && c.format.Kind != "" && mayPrecedeRecording(p) {
+			c.floor = firstGroupSince(ctx, sub.Track(), c.floor, resumed)
 		}
 	}
 	return release, c.run.EditProvenance(func(p *store.Provenance) { p.Floors[c.name] = c.floor })

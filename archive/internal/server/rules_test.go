@@ -1,8 +1,10 @@
 package server
 
 import (
+	"encoding/json"
 	"fmt"
 	"maps"
+	"os"
 	"runtime/debug"
 	"slices"
 	"strings"
@@ -92,6 +94,38 @@ func TestNothingIsStoredWhileRecordingIsOff(t *testing.T) {
 				})
 			})
 		}
+	}
+}
+
+// A restarted archive cannot tell since when a broadcast has been on the air.
+func TestRestartSoonAfterRecordingIsSwitchedOn(t *testing.T) {
+	for name, test := range map[string]struct {
+		before time.Duration // for which the broadcast is on the air before the switch
+		want   []int
+	}{"a broadcast that began later": {0, []int{0, 19}}, "one that began earlier": {5500 * time.Millisecond, []int{6, 25}}} {
+		t.Run(name, func(t *testing.T) {
+			synctest.Test(t, func(t *testing.T) {
+				r := newRig(t, recordNothing)
+				r.stop()
+				var p *publisher
+				if test.before > 0 {
+					p = r.publish("a/cam", "a", "run")
+					p.send(test.before)
+				}
+				r.cfg.Record.Broadcasts = []string{"a/**"}
+				switched, err := json.Marshal(&notes{Selections: []selection{{Patterns: r.cfg.Record.Broadcasts, Since: time.Now()}, {}}})
+				check(t, err)
+				check(t, os.WriteFile(r.cfg.Folder+"/archive.notes", switched, 0o600)) // as the last act of the process
+				if p == nil {
+					time.Sleep(time.Second)
+					p = r.publish("a/cam", "a", "run")
+				}
+				p.send(10 * time.Second)
+				r.start()
+				p.send(10 * time.Second)
+				r.expectGroups("a/cam", "", test.want...)
+			})
+		})
 	}
 }
 
