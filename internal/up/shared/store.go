@@ -25,6 +25,8 @@ const (
 	// callTimeout bounds each statement. The driver closes a connection whose context ends, so a dead one is not used again.
 	callTimeout    = 5 * time.Second
 	maxConnections = 4
+	// maxConnectionAge bounds how long reads can stay with a server that is no longer the primary.
+	maxConnectionAge = time.Minute
 )
 
 const createTable = `CREATE TABLE IF NOT EXISTS moqmesh_up (
@@ -32,6 +34,9 @@ const createTable = `CREATE TABLE IF NOT EXISTS moqmesh_up (
 
 // undefinedTable is the SQLSTATE of a statement that names a missing table.
 const undefinedTable = "42P01"
+
+// readOnly is the SQLSTATE of a change that has reached a standby.
+const readOnly = "25006"
 
 // Store is the table of entries. It is safe for concurrent use.
 type Store struct{ db *sql.DB }
@@ -43,9 +48,13 @@ func Open(url string) (*Store, error) {
 		return nil, errors.New("the PostgreSQL URL has a wrong host, port or option")
 	}
 	cfg.RuntimeParams["client_encoding"] = "UTF8" // pgx needs it, and the default is the database's encoding
+	keepsConnection := cfg.OnPgError
+	cfg.OnPgError = func(conn *pgconn.PgConn, err *pgconn.PgError) bool { // after a failover, only a new one leads to the primary
+		return err.Code != readOnly && keepsConnection(conn, err)
+	}
 	db := stdlib.OpenDB(*cfg)
+	db.SetConnMaxLifetime(maxConnectionAge)
 	db.SetMaxOpenConns(maxConnections)
-	db.SetConnMaxIdleTime(time.Minute)
 	return &Store{db}, nil
 }
 
