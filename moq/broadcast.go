@@ -167,8 +167,8 @@ func (b *Broadcast) movable() bool {
 }
 
 // reroute switches the broadcast to another source. Tracks in use continue from there; the old
-// source is stopped when the new one delivers.
-func (b *Broadcast) reroute(source Source, now time.Time) {
+// source is stopped when the new one delivers, or with wary when it has passed a [tryout].
+func (b *Broadcast) reroute(source Source, now time.Time, wary bool) {
 	b.mu.Lock()
 	if !b.trial.runs() {
 		b.proven = b.source
@@ -188,6 +188,9 @@ func (b *Broadcast) reroute(source Source, now time.Time) {
 		default:
 			if w := t.feeds.move(source); w != nil {
 				moving = append(moving, w)
+				if wary {
+					t.feeds.tryOut(w.feed)
+				}
 			}
 		}
 		t.mu.Unlock()

@@ -134,7 +134,7 @@ func TestSecondFeedTakesOverOnlyIfItDelivers(t *testing.T) {
 	m, _ := newTwins(t)
 	m.describe(1, millis)
 	write(t, m.group(0, 1), "a")
-	m.b.reroute(m.src[1], moved)
+	m.b.reroute(m.src[1], moved, false)
 	m.b.protect(nil)
 	if !m.wanted(0) {
 		t.Error("the route that delivers is let go")
@@ -241,7 +241,8 @@ func TestFeedInvariants(t *testing.T) {
 			}
 			events := []func(){ // any of them may be refused
 				begin, begin,
-				func() { m.b.reroute(source, moved) },
+				func() { m.b.reroute(source, moved, false) },
+				func() { m.b.reroute(source, moved, true) },
 				func() { m.b.protect([]Source{source, nil}[rng.IntN(2)]) },
 				func() { m.b.sample(time.Second, false) },
 				func() { _ = w.SetInfo(millis) },

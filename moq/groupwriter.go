@@ -102,6 +102,7 @@ func (w *GroupWriter) writeLocked(p []byte) error {
 		return ErrWrongSize
 	}
 	w.left -= uint64(len(p))
+	w.feed.deliver(g.Sequence, uint64(len(p)))
 	if w.held != nil {
 		return w.compareLocked(p)
 	}

@@ -94,13 +94,13 @@ func (s *feedSet) begun(f *feed, sequence uint64) {
 	}
 }
 
-// catchUp records that f delivers, so that it takes over if it is joining.
+// catchUp records that f delivers, so that it takes over if it is joining, or begins its tryout.
 func (s *feedSet) catchUp(f *feed) {
 	if s.shared && !f.caughtUp && f.live() {
 		s.endRerouted(f)
 	}
 	f.caughtUp = true
-	if f.state == feedJoining {
+	if f.state == feedJoining && (f.tryout == nil || s.nothingToDeliver()) {
 		s.promote(feedDraining)
 		s.settle()
 	}
@@ -184,9 +184,9 @@ type handoverTimers struct {
 	backoff  time.Duration // how long it waited for the last request
 }
 
-// advance lets time pass; fed: the track has got data in it. It reports whether the new route fails to deliver what
+// advance lets time pass; the track has got bytes in it. It reports whether the new route fails to deliver what
 // the old one does.
-func (s *feedSet) advance(elapsed time.Duration, fed bool) (stalled bool) {
+func (s *feedSet) advance(elapsed time.Duration, bytes uint64) (stalled bool) {
 	timers, joining := &s.timers, s.in[feedJoining]
 	timers.quiet += elapsed
 	switch {
@@ -195,13 +195,21 @@ func (s *feedSet) advance(elapsed time.Duration, fed bool) (stalled bool) {
 			s.in[feedActive].due = Limit{}
 			s.settle()
 		}
+	case joining.onTryout():
+		takesOver, failed := joining.tryout.advance(elapsed, bytes)
+		if takesOver {
+			joining.tryout = nil
+			s.catchUp(joining)
+		}
+		return failed
 	case joining.wrote:
 		joining.wrote, timers.quiet, timers.behind = false, 0, 0
-	case fed:
+	case bytes > 0:
 		timers.behind += min(timers.quiet, pause)
 		timers.quiet = 0
 		return timers.behind >= joinTimeout
 	case joining.answered && timers.quiet >= joinTimeout:
+		joining.tryout = nil
 		s.catchUp(joining)
 	}
 	return false

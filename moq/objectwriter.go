@@ -207,7 +207,7 @@ func (w *GroupWriter) locateLocked(o *Object, size uint64) (fresh bool, err erro
 		w.attachLocked(nil, 0)
 	case uint64(ref.mark().size) != size || ref.in.sub.ID != stream.ID:
 		return false, stream.from.conflict(ref.from)
-	case ref.in.finished && w.g.finished && !stream.from.same(ref.from): // otherwise the copies are compared
+	case ref.in.finished && w.g.finished && !stream.from.same(ref.from) && !w.feed.onTryout(): // otherwise the copies are compared, or counted
 		stream.next = ref.in.objects[len(ref.in.objects)-1].ID + 1
 		w.deliveredLocked()
 		return false, ErrDuplicate

@@ -229,8 +229,8 @@ func (o *Origin) serveLocked(path string, n *name) {
 		o.replaceLocked(n, s.own)
 		o.carryLocked(path, s.own)
 	case n.b != nil && n.b.moves && o.continuesLocked(path, n, best):
-		b, now := n.b, o.now
-		o.moves = append(o.moves, func() { b.reroute(s.source, now) })
+		b, now, wary := n.b, o.now, o.isWaryLocked(path)
+		o.moves = append(o.moves, func() { b.reroute(s.source, now, wary) })
 	default:
 		b := NewBroadcast(o.cache, s.source)
 		b.moves = true

@@ -168,7 +168,8 @@ func (b *Broadcast) sampleTracks(elapsed time.Duration, forgive bool) (p progres
 		for _, f := range t.feeds.in {
 			p.takeBytes(f)
 		}
-		one.stalled = t.feeds.advance(elapsed, one.bytes > 0) && !t.IsReplay()
+		one.stalled = t.feeds.advance(elapsed, one.bytes) && !t.IsReplay()
+		one.delay = max(one.delay, t.feeds.tryoutDelay()) // readers do not notice it, but the link may be full
 		if t.feeds.retryDue(elapsed) {
 			stranded = append(stranded, t)
 		}

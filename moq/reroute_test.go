@@ -29,7 +29,7 @@ func newMover(t *testing.T) *mover {
 // move changes to a new source.
 func (m *mover) move() {
 	m.src = append(m.src, &fakeSource{})
-	m.b.reroute(m.src[len(m.src)-1], moved)
+	m.b.reroute(m.src[len(m.src)-1], moved, false)
 }
 
 // feed returns the last writer that the source of route n received.
@@ -382,7 +382,7 @@ func TestMovedBack(t *testing.T) {
 	g := m.group(0, 1)
 	write(t, g, "a")
 	m.move()
-	m.b.reroute(m.src[0], moved)
+	m.b.reroute(m.src[0], moved, false)
 	if n := len(m.src[0].opened); n != 1 {
 		t.Errorf("the first route was asked %d times, want once", n)
 	}

@@ -56,17 +56,25 @@ func (o *Origin) followRouteLocked(path string, to route.Choice, switched bool) 
 	}
 	if switched {
 		f.switched, f.forgive, f.bitrate.whole = o.now, true, false
+		cause := o.table.Cause(path)
+		f.hindered = f.hindered || cause == route.CauseSuspect || cause == route.CauseSlow || cause == route.CauseFull
 		if len(f.hops) == 0 || f.hops[0] != to.Publisher() {
 			f.late = time.Time{}
 		}
 		f.ask(o.now)
 		if f.pending == nil && (!f.idle || o.now.Sub(f.unused) < gapLongest) {
-			f.pending = &Switch{Path: path, At: o.now, Cause: o.table.Cause(path), From: f.hops, Gap: f.stall}
+			f.pending = &Switch{Path: path, At: o.now, Cause: cause, From: f.hops, Gap: f.stall}
 		}
 	}
 	if f.hops = to.Hops; f.pending != nil {
 		f.pending.To = to.Hops
 	}
+}
+
+// isWaryLocked reports whether a path is leaving a route that works for one that may be too narrow, so that this needs a [tryout].
+func (o *Origin) isWaryLocked(path string) bool {
+	f := o.monitor.flows[path]
+	return f != nil && f.hindered && o.table.Cause(path) == route.CauseBetter
 }
 
 // closeGapLocked follows the progress of a flow, and returns its switch when the gap is known.

@@ -72,7 +72,7 @@ func TestFailedTwinIsReplaced(t *testing.T) {
 
 func TestTwinsChangePlaces(t *testing.T) {
 	m, _ := newTwins(t)
-	m.b.reroute(m.src[1], moved)
+	m.b.reroute(m.src[1], moved, false)
 	m.b.protect(m.src[0])
 	write(t, m.group(1, 1), "a")
 	write(t, m.group(0, 2), "b")
