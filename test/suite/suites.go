@@ -117,7 +117,7 @@ var suites = []suite{
 	{
 		name: "faults", about: "a year of a server, noisy neighbours, memory caps, the diagnosis",
 		tier: behind, area: "limits, alerts, recovery",
-		mode: processes, needs: list("ffmpeg system"), builds: programs,
+		mode: processes, needs: list("ffmpeg postgres system"), builds: programs,
 		tests: list("test/year test/noisy test/diagnosis test/long/stress"),
 	},
 	{

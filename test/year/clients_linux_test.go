@@ -5,9 +5,11 @@ package year
 import (
 	"bytes"
 	"context"
+	"encoding/json"
 	"errors"
 	"fmt"
 	"io"
+	"iter"
 	"net/url"
 	"os/exec"
 	"path"
@@ -41,18 +43,31 @@ const (
 	reconnectDelay = time.Second / 2
 )
 
-// video is a group of H.264 frames, which encoders send over and over. Each frame that is sent gets a number of its own.
+// video is what encoders send. Each frame that is sent gets a number of its own.
 type video struct {
-	codec  *codecs.H264
-	frames [][]byte
+	format atomic.Pointer[format] // encoders take it up with their next group
 	sent   atomic.Int64
 }
 
+// format is a group of H.264 frames, which encoders send over and over.
+type format struct {
+	codec      *codecs.H264
+	frames     [][]byte
+	reconnects bool         // an encoder begins a new connection for it
+	first      atomic.Int64 // the number of the first frame that was sent in it; 0 = none was
+}
+
 func encodeVideo(y *year) *video {
+	v := new(video)
+	v.format.Store(encodeFormat(y, 160))
+	return v
+}
+
+func encodeFormat(y *year, width int) *format {
 	var units h264.AnnexB
-	y.must(units.Unmarshal(testproc.Run(y.T, "ffmpeg", exec.Command(testproc.Tool(y.T, "ffmpeg"), "-v", "error", "-f", "lavfi", "-i", "testsrc2=size=160x90:rate=10",
+	y.must(units.Unmarshal(testproc.Run(y.T, "ffmpeg", exec.Command(testproc.Tool(y.T, "ffmpeg"), "-v", "error", "-f", "lavfi", "-i", fmt.Sprintf("testsrc2=size=%dx90:rate=10", width),
 		"-frames:v", strconv.Itoa(groupFrames), "-c:v", "libx264", "-preset", "ultrafast", "-pix_fmt", "yuv420p", "-f", "h264", "-"))))
-	v := &video{codec: new(codecs.H264)}
+	v := &format{codec: new(codecs.H264)}
 	for _, unit := range units {
 		switch h264.NALUType(unit[0] & 0x1f) {
 		case h264.NALUTypeSPS:
@@ -123,7 +138,8 @@ func (v *video) send(ctx context.Context, to stream) error {
 		_, _ = io.Copy(io.Discard, conn.NetConn()) // the next write fails
 		conn.Close()
 	}()
-	track := &gortmplib.Track{Codec: v.codec}
+	current := v.format.Load()
+	track := &gortmplib.Track{Codec: current.codec}
 	w := &gortmplib.Writer{Conn: conn, Tracks: []*gortmplib.Track{track}}
 	if err := w.Initialize(); err != nil {
 		return err
@@ -131,10 +147,19 @@ func (v *video) send(ctx context.Context, to stream) error {
 	for n, began := 0, time.Now(); ; n++ {
 		at := time.Duration(n) * framePeriod
 		err := errors.Join(timing.Sleep(ctx, time.Until(began.Add(at))), conn.NetConn().SetWriteDeadline(time.Now().Add(clientTimeout)))
-		if err == nil {
-			err = w.WriteH264(track, at, at, [][]byte{label(v.sent.Add(1)), v.frames[n%len(v.frames)]})
-		}
 		if err != nil {
+			return err
+		}
+		var units [][]byte
+		if next := v.format.Load(); next != current && n%groupFrames == 0 {
+			if next.reconnects {
+				return errors.New("the format has changed")
+			}
+			current, units = next, [][]byte{next.codec.SPS, next.codec.PPS}
+		}
+		number := v.sent.Add(1)
+		current.first.CompareAndSwap(0, number)
+		if err := w.WriteH264(track, at, at, append(units, label(number), current.frames[n%groupFrames])); err != nil {
 			return err
 		}
 	}
@@ -156,7 +181,18 @@ func (s *server) watch(ctx context.Context, of stream, see func(number int64, by
 	if len(seat.Relays) == 0 {
 		return errors.New("no relay is offered")
 	}
-	for frame, err := range client.Subscribe(ctx, seat.Relays[0].URL+"?jwt="+seat.Token, seat.Broadcast, "video", &client.Options{TLS: s.trust}) {
+	subscribe := func(track string) iter.Seq2[client.Frame, error] {
+		return client.Subscribe(ctx, seat.Relays[0].URL+"?jwt="+seat.Token, seat.Broadcast, track, &client.Options{TLS: s.trust})
+	}
+	track := "video"
+	if of.Record { // only the show changes its format
+		var err error
+		track, err = videoTrack(subscribe("catalog.json"))
+		if err != nil {
+			return err
+		}
+	}
+	for frame, err := range subscribe(track) {
 		if err != nil {
 			return err
 		}
@@ -170,6 +206,25 @@ func (s *server) watch(ctx context.Context, of stream, see func(number int64, by
 	return errors.New("the broadcast has ended")
 }
 
+// videoTrack returns the name of the video track in the first catalog. It changes with the format.
+func videoTrack(catalogs iter.Seq2[client.Frame, error]) (string, error) {
+	for frame, err := range catalogs {
+		if err != nil {
+			return "", err
+		}
+		var catalog struct {
+			Video struct{ Renditions map[string]any }
+		}
+		if err := json.Unmarshal(frame.Payload, &catalog); err != nil {
+			return "", err
+		}
+		for name := range catalog.Video.Renditions {
+			return name, nil
+		}
+	}
+	return "", errors.New("the broadcast has no video")
+}
+
 // arrival is a frame that the show's viewer has got.
 type arrival struct {
 	number int64
@@ -180,6 +235,7 @@ type arrival struct {
 // show is a recorded broadcast with one encoder and one viewer, both of which reconnect. It is alone in its account.
 type show struct {
 	stream
+	source      *video
 	connections atomic.Int64 // how many the encoder and the viewer have begun
 
 	mu   sync.Mutex
@@ -189,10 +245,10 @@ type show struct {
 
 func startShow(y *year) *show {
 	s := &show{stream: addStream(y, addAccount(y, "show"), controlapi.Fields{"namespace": "show", "record": true})}
-	source := encodeVideo(y)
+	s.source = encodeVideo(y)
 	y.repeat(reconnectDelay, func(ctx context.Context) {
 		s.connections.Add(1)
-		_ = source.send(ctx, s.stream) // the viewer notices
+		_ = s.source.send(ctx, s.stream) // the viewer notices
 	})
 	y.repeat(reconnectDelay, func(ctx context.Context) {
 		s.connections.Add(1)

@@ -13,6 +13,7 @@ import (
 	"time"
 
 	"github.com/moqmesh/moqmesh/internal/condition"
+	"github.com/moqmesh/moqmesh/internal/test/testpostgres"
 	"github.com/moqmesh/moqmesh/internal/test/testproc"
 	"github.com/moqmesh/moqmesh/internal/timing"
 )
@@ -26,11 +27,14 @@ type event struct {
 }
 
 var events = map[string]event{
-	"reload":  {happen: reload, harmless: true},
-	"backup":  {happen: func(y *year) { y.takeBackup(pick(y.random, true, false)) }, harmless: true},
-	"upgrade": {happen: upgrade},
-	"kill":    {happen: killPart},
-	"loss":    {happen: loseMachine},
+	"reload":   {happen: reload, harmless: true},
+	"backup":   {happen: func(y *year) { y.takeBackup(pick(y.random, true, false)) }, harmless: true},
+	"upgrade":  {happen: upgrade},
+	"kill":     {happen: killPart},
+	"loss":     {happen: loseMachine},
+	"price":    {happen: changePrice, harmless: true},
+	"format":   {happen: changeFormat},
+	"failover": {happen: failOver},
 
 	"renewal": {happen: failRenewal, harmless: true, longOnly: true},
 	"hang":    {happen: hangPart, longOnly: true},
@@ -66,6 +70,64 @@ func reloadWithTypo(y *year) {
 	}
 	y.monitor.awaitAlert(began, condition.SettingsRefused)
 	reload(y)
+}
+
+// changePrice changes what viewers cost from now on.
+func changePrice(y *year) {
+	y.price *= pick(y.random, 0.5, 3)
+	y.writeSettings("")
+	y.note("a gigabyte costs %v: %s", y.price, y.run("up", "--reload"))
+}
+
+// changeFormat has the show's encoder send another size of picture, in its connection or in a new one.
+func changeFormat(y *year) {
+	y.formats++
+	next := encodeFormat(y, 160+32*y.formats)
+	next.reconnects = pick(y.random, true, false)
+	y.note("the picture gets wider; the encoder reconnects: %t", next.reconnects)
+	before := y.show.arrivals()
+	y.show.source.format.Store(next)
+	y.await("the viewer gets the new format", func() error {
+		if seen := y.show.arrivals(); next.first.Load() == 0 || seen[len(seen)-1].number < next.first.Load()+groupFrames {
+			return testproc.ErrNotYet
+		}
+		return nil
+	})
+	y.await("one download has both formats", func() error {
+		return y.ledger.checkShow(before[len(before)-1].number, next.first.Load()+groupFrames)
+	})
+}
+
+// failOver leads the database's address to a standby, and then to a primary again: the old one, beside which the standby stays
+// up, or the standby itself. The first time, it moves the store to PostgreSQL.
+func failOver(y *year) {
+	if y.primary == nil {
+		y.primary = testpostgres.Start(y.T)
+		y.databaseAddress = y.primary.Balancer()
+		y.note("%s", y.run("move", "--postgres", y.databaseAddress.URL(y.primary.Database())))
+		y.adoptSettings()
+		y.settle()
+		y.takeBackup(true) // an earlier one would bring the file back
+	}
+	old, standby, began := y.primary, y.primary.Standby(), time.Now()
+	y.databaseAddress.LeadTo(standby)
+	old.Stop()
+	y.note("the address leads to a standby")
+	y.monitor.awaitOutage(began, surely)
+	y.monitor.awaitAlert(began, condition.StoreDown)
+	old.Run()
+	y.databaseAddress.LeadTo(old)
+	y.note("the address leads to the primary")
+	y.settle()
+	if pick(y.random, true, false) {
+		y.note("the standby is promoted")
+		old.Stop()
+		standby.Promote()
+		y.databaseAddress.LeadTo(standby)
+		y.primary = standby
+	} else {
+		standby.Kill()
+	}
 }
 
 func upgrade(y *year) {
@@ -160,7 +222,7 @@ func letCertificateExpire(y *year) {
 // fillTime is how long another program takes to fill the disk.
 const fillTime = 20 * time.Second
 
-// fillDisk fills the disk at a steady pace, which the server can foresee, and keeps it full until the outage shows.
+// fillDisk is a neighbour that fills the disk at a steady pace, which the server can foresee, and keeps it full until the outage shows.
 func fillDisk(y *year) {
 	const steps = 100
 	began := time.Now()
@@ -169,7 +231,7 @@ func fillDisk(y *year) {
 	var disk syscall.Statfs_t
 	y.must(syscall.Statfs(y.path(""), &disk))
 	step := make([]byte, int64(disk.Bavail)*disk.Bsize/steps)
-	for n := 0; n < steps*9/10; n++ { // the archive deletes when a twentieth is left
+	for n := 0; n < steps*9/10; n++ { // the archive stops when a twentieth is left
 		_, err := file.Write(step)
 		y.must(err, timing.Sleep(y.Context(), fillTime/steps))
 	}
@@ -177,14 +239,15 @@ func fillDisk(y *year) {
 		y.Error("a tenth of the disk is left, and there was no warning")
 	}
 	y.note("the disk is full")
-	stop := y.keepDoing(func() { _, _ = file.Write(step) }) // it takes whatever the archive frees
+	full := time.Now()
+	stop := y.keepDoing(func() { _, _ = file.Write(step) }) // it takes whatever becomes free
 	y.monitor.awaitOutage(time.Now(), fillTime)             // the store goes on for as long as its files have room
 	y.monitor.awaitAlert(began, condition.DiskFull)
 	stop()
 	y.must(file.Close(), os.Remove(file.Name()))
 	y.note("the disk has room again")
-	y.settle()                         // the archive is writing again
-	y.ledger.mayLoseRecording(y.began) // "If another program fills the disk, the archive deletes all its recordings."
+	y.settle()                                          // the archive is writing again
+	y.ledger.mayLoseRecording(full.Add(-recordingLoss)) // but nothing that it had recorded before
 }
 
 // keepDoing calls do again and again, until stop.

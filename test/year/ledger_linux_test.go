@@ -10,6 +10,10 @@ import (
 	"time"
 
 	"github.com/moqmesh/moqmesh/internal/controlapi"
+	"github.com/moqmesh/moqmesh/internal/controlapi/apitypes"
+	"github.com/moqmesh/moqmesh/internal/up/shared"
+	"github.com/moqmesh/moqmesh/internal/up/state"
+	"github.com/moqmesh/moqmesh/relay/sessionlog"
 )
 
 // What the manual allows a crash to cost.
@@ -35,13 +39,15 @@ type issuedKey struct {
 	at  time.Time
 }
 
-// ledger knows what the server has to have: the keys that it has issued, and the recording and usage of what the show's viewer got.
+// ledger knows what the server has to have: the keys that it has issued, the recording and usage of what the show's viewer got,
+// and the cost of a closed month.
 type ledger struct {
 	*year
 	keys       []issuedKey
 	downloads  []arrival // the ledger's own clips, which are usage too
 	unrecorded periods
 	unbilled   map[string]periods // by the part that meters
+	lastMonth  url.Values         // a closed month, as a query
 }
 
 func (l *ledger) addKey() {
@@ -80,6 +86,7 @@ func (l *ledger) check() {
 	l.await("no key is lost", l.checkKeys)
 	l.await("no recording is lost", func() error { return l.checkRecordings(seen) })
 	l.await("no usage is lost", func() error { return l.checkUsage(seen) })
+	l.await("the closed month keeps its cost", l.checkLastMonth)
 	l.note("%d keys, and the recording and usage of %d frames, are accounted for", len(l.keys), len(seen))
 }
 
@@ -94,8 +101,7 @@ func (l *ledger) checkKeys() error {
 
 // checkRecordings downloads all recordings that the API lists, and looks for each frame.
 func (l *ledger) checkRecordings(seen []arrival) error {
-	api := l.public(l.first.OperatorKey)
-	listed, err := api.Recordings(l.Context(), l.show.scope, l.show.ID)
+	listed, err := l.public(l.first.OperatorKey).Recordings(l.Context(), l.show.scope, l.show.ID)
 	if err != nil {
 		return err
 	}
@@ -104,16 +110,11 @@ func (l *ledger) checkRecordings(seen []arrival) error {
 		if r.Bytes == 0 && !r.Live {
 			continue
 		}
-		clip, _, err := api.Clip(l.Context(), r.ID, controlapi.Fields{})
-		if err != nil {
-			return fmt.Errorf("%s: %w", r.Run, err)
-		}
-		file, err := l.get(l.Context(), clip.URL)
+		numbers, err := l.download("/v1/recordings/" + r.ID)
 		if err != nil {
 			return fmt.Errorf("%s is listed with %d bytes: %w", r.Run, r.Bytes, err)
 		}
-		l.downloads = append(l.downloads, arrival{bytes: len(file), at: time.Now()})
-		for _, number := range numbersIn(file) {
+		for _, number := range numbers {
 			recorded[number] = true
 		}
 	}
@@ -125,6 +126,64 @@ func (l *ledger) checkRecordings(seen []arrival) error {
 	return nil
 }
 
+// download returns the numbers of the frames in the clip of a whole recording or timeline. Those in a ZIP file are not compressed.
+func (l *ledger) download(path string) ([]int64, error) {
+	var clip apitypes.Clip
+	_, err := l.public(l.first.OperatorKey).Change(l.Context(), "POST", path+"/clip", controlapi.Fields{}, &clip)
+	if err != nil {
+		return nil, err
+	}
+	file, err := l.get(l.Context(), clip.Download)
+	if err != nil {
+		return nil, err
+	}
+	l.downloads = append(l.downloads, arrival{bytes: len(file), at: time.Now()})
+	return numbersIn(file), nil
+}
+
+// checkShow returns an error unless the download of the newest timeline has two frames.
+func (l *ledger) checkShow(early, late int64) error {
+	var listed struct{ Timelines []apitypes.Timeline }
+	_, err := l.public(l.first.OperatorKey).Ask(l.Context(), "GET", "/v1/timelines?scope="+l.show.scope, "", &listed)
+	if err != nil || len(listed.Timelines) == 0 {
+		return fmt.Errorf("no timeline is listed: %w", err)
+	}
+	numbers, err := l.download("/v1/timelines/" + slices.MaxFunc(listed.Timelines, func(a, b apitypes.Timeline) int { return a.Last.Compare(b.Last) }).ID)
+	if err == nil && (!slices.Contains(numbers, early) || !slices.Contains(numbers, late)) {
+		err = fmt.Errorf("the %d frames of the timeline lack frame %d or %d", len(numbers), early, late)
+	}
+	return err
+}
+
+// What was sent in the month before the year, and what that costs at the first price.
+const lastMonthBytes, lastMonthCost = 500e9, 40
+
+// closeLastMonth reports traffic of the last month as an agent would, for an account that is gone.
+func (l *ledger) closeLastMonth() {
+	now := time.Now().UTC()
+	end := time.Date(now.Year(), now.Month(), 1, 0, 0, 0, 0, time.UTC)
+	at := end.AddDate(0, 0, -10)
+	l.lastMonth = url.Values{"from": {at.Format("2006-01")}, "to": {end.Format("2006-01")}}
+	meterKey, err := l.folder.Load().Read(state.MeterKey)
+	l.must(err)
+	api, err := l.api()
+	l.must(err)
+	api.Key = meterKey
+	_, err = api.Send(l.Context(), "POST", "/v1/usage", controlapi.Fields{"node": shared.FirstID, "records": []sessionlog.Record{{
+		ID: "last-month", At: at, Started: at.Add(-time.Hour), DurationSeconds: 3600, Scope: "tn_gone", Kind: sessionlog.Viewer,
+		SentBytes: lastMonthBytes, Metered: new(sessionlog.Metered),
+	}}})
+	l.must(err)
+}
+
+func (l *ledger) checkLastMonth() error {
+	costs, _, err := l.public(l.first.OperatorKey).Costs(l.Context(), l.lastMonth)
+	if err == nil && (costs.Cost != lastMonthCost || costs.UnpricedBytes != 0) {
+		err = fmt.Errorf("it costs %v, and %d bytes have no price; want %v", costs.Cost, costs.UnpricedBytes, lastMonthCost)
+	}
+	return err
+}
+
 // checkUsage compares the bytes that viewers are billed for with those that clients got: none is missing, and none counts twice.
 func (l *ledger) checkUsage(seen []arrival) error {
 	usage, _, err := l.public(l.first.OperatorKey).Usage(l.Context(), url.Values{"scope": {l.show.scope}, "from": {l.began.Add(-time.Hour).Format(time.RFC3339)}})
@@ -133,7 +192,7 @@ func (l *ledger) checkUsage(seen []arrival) error {
 	}
 	var billed, least, most int64
 	for _, u := range usage.Usage {
-		if u.Kind == "viewer" {
+		if u.Kind == "viewer" || u.Kind == "internal" { // the clips are the operator's
 			billed += u.SentBytes
 		}
 	}

@@ -4,7 +4,7 @@
 //
 // The events are in events_linux_test.go. Each has to end with a server that serves and has nothing raised. Meanwhile a [monitor]
 // compares the server's health address and alerts with what new viewers and encoders find, and afterwards a [ledger] compares its
-// keys, recordings and usage with what its clients have seen.
+// keys, recordings, usage and costs with what its clients have seen.
 //
 // A seed determines the events and their details, so RUN=TestYear/seed_3 repeats a year of the long form. MOQMESH_SEED picks any
 // other, and MOQMESH_EVENTS replaces the random choice, as in "hang,backup,loss".

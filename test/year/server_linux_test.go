@@ -15,6 +15,7 @@ import (
 	"os"
 	"os/exec"
 	"path/filepath"
+	"regexp"
 	"strconv"
 	"strings"
 	"sync/atomic"
@@ -40,19 +41,21 @@ const (
 // server is "moqmesh up" with a public name, on a machine that can be replaced.
 type server struct {
 	t        *testing.T
-	bin      string // the installed programs
-	settings string // those that every up.toml has
+	bin      string  // the installed programs
+	settings string  // those that every up.toml has
+	price    float64 // of a gigabyte to viewers
 	trust    *tls.Config
 	web      *http.Client // a new visitor for each request
 	first    up.Summary   // what the first start has printed
 
 	authorityDown atomic.Bool
+	onPostgres    atomic.Bool
 	folder        atomic.Pointer[state.Folder]
 	process       *testproc.Process
 }
 
 func newServer(t *testing.T, alertURL string) *server {
-	s := &server{t: t, bin: t.TempDir()}
+	s := &server{t: t, bin: t.TempDir(), price: 0.08}
 	s.install()
 	authority := testacme.New(t)
 	authority.Life = certificateLife
@@ -80,7 +83,13 @@ func (s *server) write(file, content string, mode os.FileMode) {
 func (s *server) path(name string) string { return s.folder.Load().Path(name) }
 
 func (s *server) writeSettings(more string) {
-	s.write(s.path(state.SettingsFile), s.settings+more, 0o600)
+	s.write(s.path(state.SettingsFile), s.settings+fmt.Sprintf("fleet.prices_per_gb = {currency = 'EUR', viewers = %v}\n", s.price)+more, 0o600)
+}
+
+// adoptSettings keeps the store that "moqmesh move" has written into up.toml in all later versions of it.
+func (s *server) adoptSettings() {
+	s.onPostgres.Store(true)
+	s.settings += regexp.MustCompile(`(?m)^.*store_file.*\n`).FindString(golden.Read(s.t, s.path(state.SettingsFile)))
 }
 
 // install replaces some programs, or all, with new files, as a package does.

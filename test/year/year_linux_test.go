@@ -19,6 +19,7 @@ import (
 	"time"
 
 	"github.com/moqmesh/moqmesh/internal/test/testacme"
+	"github.com/moqmesh/moqmesh/internal/test/testpostgres"
 	"github.com/moqmesh/moqmesh/internal/test/testproc"
 	"github.com/moqmesh/moqmesh/internal/test/testtool"
 )
@@ -37,6 +38,10 @@ type year struct {
 	ledger  *ledger
 	backups []backup
 	changes int // how many reloads there have been
+	formats int // how often the encoder has changed its format
+
+	primary         *testpostgres.Server // nil while the store is a file
+	databaseAddress *testpostgres.Balancer
 }
 
 func TestYear(t *testing.T) {
@@ -68,6 +73,7 @@ func isolated(t *testing.T) bool {
 	}
 	testtool.NeedRoot(t)
 	testproc.Need(t, "ffmpeg", "unshare", "ip")
+	testpostgres.Need(t)
 	testacme.New(t) // it builds the authority, which takes the network
 	const script = `echo "127.0.0.1 localhost $1" >"$0/hosts" && mount --bind "$0/hosts" /etc/hosts && ip link set lo up && shift && exec "$@"`
 	cmd := exec.CommandContext(t.Context(), "unshare", "--net", "--pid", "--kill-child", "--mount-proc", "sh", "-c", script, t.TempDir(), serverName,
@@ -107,6 +113,7 @@ func runYear(t *testing.T, random *rand.Rand) {
 	y.show = startShow(y)
 	y.ledger = &ledger{year: y, unbilled: make(map[string]periods)}
 	y.monitor = startMonitor(y, alerts)
+	y.ledger.closeLastMonth()
 	y.settle()
 	y.takeBackup(true) // so that a machine can be lost at any time
 

@@ -123,6 +123,9 @@ func At(addr, database string) string {
 	return u.String()
 }
 
+// Need skips or fails the test as [Start] would on a machine without PostgreSQL.
+func Need(t testing.TB) { t.Helper(); programs(t) }
+
 // programs is the folder of the newest PostgreSQL here.
 func programs(t testing.TB) string {
 	t.Helper()
