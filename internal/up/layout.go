@@ -94,8 +94,6 @@ func (p *layout) layers() map[string]plan.Layers {
 		Listen: p.inner.api, Internal: p.inner.internal[plan.ControlPart], PublicURL: web, RelayFingerprint: p.pin,
 		Postgres: p.usesPostgres(),
 	}))
-	all[plan.ControlPart].Defaults["hls_with_seats"] = false
-	all[plan.ControlPart].Defaults["account.transcoding"] = false
 	add(plan.IngestPart, p.Ingest, p.ingest())
 	archive := p.service(plan.ArchivePart, p.inner.archive, web+"archive/")
 	add(plan.ArchivePart, p.Archive, shared.Archive(archive))
