@@ -17,6 +17,7 @@ type Replay struct {
 	Catalogs store.Catalogs          // the publisher's newest
 	Tracks   map[string]Track        // all audio and video that the recording has
 	Data     map[string]store.Format // and all its data tracks
+	HasAAC   bool                    // it has a transcoder's AAC of some of its audio
 }
 
 // Track is a recorded track of audio or video.
@@ -48,7 +49,11 @@ func (r Replay) Hang() []byte {
 	maps.Copy(root, catalog.Fields(r.Catalogs.Hang))
 	r.listHangData(root)
 	root["run"] = catalog.Encode(r.Run)
-	root["replay"] = catalog.Encode(map[string]any{"run": r.Run, "ended": r.Ended, "tracks": tracks})
+	section := map[string]any{"run": r.Run, "ended": r.Ended, "tracks": tracks}
+	if r.HasAAC {
+		section["aac"] = true
+	}
+	root["replay"] = catalog.Encode(section)
 	return catalog.Encode(root)
 }
 

@@ -59,6 +59,7 @@ type recording struct {
 	tracks   map[string]*trackState
 	emptied  bool // the catalogs list no media any more, and a track had finished
 	index    hlsIndex
+	wantsAAC bool // it follows the transcoder
 	limit    fetchLimit
 	room     *quota.Lease // see reserve
 	reserved int64
@@ -148,6 +149,7 @@ func (r *recording) run(ctx context.Context, changed <-chan struct{}) error {
 	}
 	r.awaitIndex(ctx)
 	r.awaitLastEvents(ctx)
+	r.awaitLastAAC(ctx)
 	return nil
 }
 
@@ -177,7 +179,7 @@ func (r *recording) begin(ctx context.Context, changed <-chan struct{}) error {
 	r.startIndex(ctx)
 	r.log.Info("recording", "run", r.target.ID)
 	for _, t := range r.target.Tracks() { // the catalogs may have dropped it while we were away
-		if !t.Ended() && !isCatalog(t.Name) && t.Name != events.APITrack {
+		if !t.Ended() && !isCatalog(t.Name) && !isAAC(t.Name) && t.Name != events.APITrack {
 			r.start(ctx, t.Name)
 		}
 	}
@@ -246,7 +248,8 @@ func (r *recording) applyCatalogs(ctx context.Context) {
 	for _, name := range r.cfg.Tracks {
 		listed[name] = store.Format{}
 	}
-	delete(listed, events.APITrack)
+	maps.DeleteFunc(listed, func(name string, _ store.Format) bool { return name == events.APITrack || isAAC(name) })
+	r.startAAC(ctx, listed)
 	for name, t := range r.tracks {
 		// An index goes on with gaps when its rendition leaves the catalog.
 		if _, ok := listed[name]; !ok && t.stop == nil {

@@ -81,7 +81,8 @@ func (r *recording) resume(run *store.Run, late bool, deleted time.Time) (*store
 func (c *trackCopy) findFloor(ctx context.Context) (release func(), err error) {
 	p := c.run.Provenance()
 	floor, known := p.Floors[c.name]
-	if c.floor = floor; known || p.Resumed == 0 || c.generated {
+	c.floor = max(c.floor, floor)
+	if known || p.Resumed == 0 || c.generated {
 		return func() {}, nil
 	}
 	release = func() {}

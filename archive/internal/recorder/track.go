@@ -32,17 +32,18 @@ const (
 
 // trackCopy copies a track from one subscription.
 type trackCopy struct {
-	broadcast *moq.Broadcast
-	run       *store.Run
-	limit     fetchLimit
-	name      string
-	format    store.Format // for a track that has none yet
-	prove     bool         // the publisher has to show that this is the track that was recorded so far
-	heard     func()       // is called for each frame that is stored
-	storing   func() bool  // reports whether the recording has stored a frame of any track
-	generated bool         // by the archive itself
-	returned  bool         // the run was off the air, so the groups since its last copy are not missing
-	twinned   bool         // the archive has twins, so it may have begun long after the broadcast
+	broadcast  *moq.Broadcast
+	run        *store.Run
+	limit      fetchLimit
+	name       string
+	sourceName string       // of the track in broadcast; "" = name
+	format     store.Format // for a track that has none yet
+	prove      bool         // the publisher has to show that this is the track that was recorded so far
+	heard      func()       // is called for each frame that is stored
+	storing    func() bool  // reports whether the recording has stored a frame of any track
+	generated  bool         // by the archive itself
+	returned   bool         // the run was off the air, so the groups since its last copy are not missing
+	twinned    bool         // the archive has twins, so it may have begun long after the broadcast
 
 	floor  uint64 // no lower group is stored
 	frames *ordered.Reader
@@ -72,7 +73,7 @@ func (c *trackCopy) copy(ctx context.Context) error {
 	}
 	reading := c.options()
 	reading.FetchEarlier = c.twinned && opts.Start.Kind == moq.StartFresh
-	c.frames, err = ordered.Subscribe(c.broadcast, moq.TrackKey{Name: c.name}, opts, reading)
+	c.frames, err = ordered.Subscribe(c.broadcast, moq.TrackKey{Name: cmp.Or(c.sourceName, c.name)}, opts, reading)
 	if err != nil {
 		return err
 	}

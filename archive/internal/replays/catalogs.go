@@ -4,11 +4,13 @@ import (
 	"bytes"
 	"context"
 	"encoding/json"
+	"strings"
 	"time"
 
 	"github.com/moqmesh/moqmesh/archive/internal/catalog"
 	"github.com/moqmesh/moqmesh/archive/internal/store"
 	"github.com/moqmesh/moqmesh/internal/media/timeline"
+	"github.com/moqmesh/moqmesh/internal/transcoded"
 	"github.com/moqmesh/moqmesh/media"
 	"github.com/moqmesh/moqmesh/moq"
 )
@@ -76,6 +78,7 @@ func describe(run *store.Run, before catalog.Replay) catalog.Replay {
 		if catalog.IsData(format) && e.Groups > 0 {
 			now.Data[t.Name] = format
 		}
+		now.HasAAC = now.HasAAC || e.Groups > 0 && strings.HasSuffix(t.Name, transcoded.RecordedSuffix)
 		if format.Kind == "" || e.Groups == 0 {
 			continue
 		}

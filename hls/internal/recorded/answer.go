@@ -18,18 +18,21 @@ type Opener func(ctx context.Context, id string) (*Recording, error)
 
 // Answer returns a file of the recording, or a playlist of its timeline.
 func (r *Recording) Answer(ctx context.Context, q message.Request, query string, open Opener) (_ message.Response, err error) {
+	source, isAAC := sourceRendition(q.Rendition)
 	switch q.At, err = parseAt(query); {
 	case err != nil:
 		return message.Response{}, err
 	case q.Kind == message.MultivariantFile:
 		return r.answerVariants(ctx, q, open)
-	case q.Kind == message.MediaPlaylistFile && (q.Timeline || q.Finished):
+	case q.Kind == message.MediaPlaylistFile && (q.Timeline || q.Finished || isAAC):
 		return r.answerEdition(ctx, q, query, open)
 	}
-	x, err := r.renditions.Await(ctx, r.Base, q.Rendition)
+	x, err := r.renditions.Await(ctx, r.Base, source)
 	switch {
 	case err != nil:
 		return message.Response{}, err
+	case isAAC:
+		return x.answerAAC(ctx, q)
 	case q.Kind == message.InitFile:
 		return x.AnswerInit(q.File)
 	case q.Kind == message.MediaPlaylistFile:

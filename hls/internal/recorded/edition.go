@@ -88,7 +88,7 @@ func (r *Recording) answerVariants(ctx context.Context, q message.Request, open 
 		return message.Response{}, err
 	}
 	v := r.view(e, q)
-	variants, private := r.offerAudio(v.variants, q)
+	variants, private := r.offerAudio(v.variants, q, slices.ContainsFunc(e.spans, func(s Span) bool { return s.HasAAC }))
 	index.Variants, index.Independent = variants, v.independent
 	if len(index.Variants) == 0 {
 		return message.Response{}, message.ErrLate
@@ -266,7 +266,7 @@ func (e *edition) add(ctx context.Context, r *Recording, span timeline.Span) err
 	}
 	r.Mu.Lock()
 	defer r.Mu.Unlock()
-	s := Span{Span: span}
+	s := Span{Span: span, HasAAC: r.Catalog.HasAAC}
 	for _, x := range r.renditions {
 		if !x.ReadyLocked() {
 			continue

@@ -97,7 +97,7 @@ func (r *Recording) setCatalog(from *upstream.Attachment, c hlsindex.Catalog, fi
 	defer r.Mu.Unlock()
 	r.state, r.attached, r.Catalog, r.Source = reading, from, c, from.Announced
 	r.renditions.Update(slices.Concat(c.Former, c.Renditions), first, func(f hlsindex.Field) *rendition {
-		x := &rendition{Rendition: presentation.NewRendition(r.Base, f), recording: r}
+		x := &rendition{Rendition: presentation.NewRendition(r.Base, f), recording: r, aac: presentation.NewRendition(r.Base, f)}
 		added = append(added, x)
 		return x
 	})

@@ -16,6 +16,7 @@ import (
 type rendition struct {
 	*presentation.Rendition
 	recording *Recording
+	aac       *presentation.Rendition // has no playlist, and only tells the segments of its AAC apart in the cache
 }
 
 // serve lists the index of the rendition, and ends the playlist with it.

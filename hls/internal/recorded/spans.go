@@ -20,6 +20,7 @@ const MaxSegments = 100_000
 type Span struct {
 	timeline.Span
 	Renditions []Rendition // video first
+	HasAAC     bool        // the run has a transcoder's AAC
 }
 
 // Rendition is a playlist of a whole run.

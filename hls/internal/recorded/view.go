@@ -30,7 +30,8 @@ type viewKey struct {
 
 // view returns the playlist of an edition that a request names. It has no segments if there is no such rendition.
 func (r *Recording) view(e *edition, q message.Request) *view {
-	key, size := viewKey{q.Rendition, q.Timeline, q.Finished, -1}, int64(Count(e.spans, q.Rendition))*recordedSize
+	source, _ := sourceRendition(q.Rendition)
+	key, size := viewKey{q.Rendition, q.Timeline, q.Finished, -1}, int64(Count(e.spans, source))*recordedSize
 	if size == 0 && q.Rendition != "" {
 		return &view{}
 	}
@@ -69,15 +70,20 @@ func (v *view) tagBytes() (n int64) {
 
 // make returns how many date ranges are beyond the limit of a playlist.
 func (v *view) make(e *edition, q message.Request) (excess int) {
+	source, isAAC := sourceRendition(q.Rendition)
 	switch {
 	case q.Kind == message.MultivariantFile:
 		v.variants, v.independent = Variants(e.spans), q.Finished && Independent(e.spans)
 		return 0
 	case q.Finished:
-		v.media = Finished(e.spans, q.Rendition)
+		v.media = Finished(e.spans, source)
 	default:
-		v.media = Growing(e.spans, q.Rendition)
+		v.media = Growing(e.spans, source)
 		v.media.Ended = e.ended
+	}
+	v.media.Reports = append(v.media.Reports, aacReports(e.spans, v.media.Reports)...)
+	if isAAC {
+		aacSegments(v.media.Segments)
 	}
 	spans := make([]dateranges.Span, len(e.spans))
 	for i, s := range e.spans {

@@ -7,7 +7,10 @@ import (
 	"testing"
 	"time"
 
+	"github.com/moqmesh/moqmesh/internal/test/hlscheck"
 	"github.com/moqmesh/moqmesh/internal/test/testlog"
+	"github.com/moqmesh/moqmesh/internal/test/testtool"
+	"github.com/moqmesh/moqmesh/media"
 )
 
 // Audio that browsers lack is listed for players that decode it. The others get the video, and the operator is told.
@@ -51,4 +54,52 @@ func TestRecordedAudioForPlayersThatDecodeIt(t *testing.T) {
 			}
 		})
 	}
+}
+
+// The first worker fails, and the second run has none.
+func TestRecordingHasTheAACOfATranscoder(t *testing.T) {
+	testtool.Slow(t)
+	simulate(t, func(w *world) {
+		defer w.archive(t.TempDir())()
+		inAC3 := func(e *encoder) { e.audio.Codec = "ac-3" }
+		e, s := w.marked('a', inAC3), w.server()
+		off := e.air(path{})
+		first := e.transcode("first")
+		listen := func(discontinuities int) (heard func() map[string]float64) {
+			seconds := make(map[string]float64)
+			seen := w.watch(&hlscheck.Viewer{Get: getter(s), OnSample: func(r *hlscheck.Rendition, payload []byte) {
+				worker := string(payload)
+				if worker != "first" && worker != "second" {
+					worker = "silence"
+				}
+				if !strings.Contains(r.URL, "/video/") {
+					seconds[worker] += 1024.0 / 48_000
+				}
+			}}, rewind)
+			return func() map[string]float64 {
+				agree(w, seen(), discontinuities)
+				return seconds
+			}
+		}
+		e.play(6 * time.Second)
+		growing := listen(0)
+		e.play(4 * time.Second)
+		first.kill()
+		e.transcode("second")
+		e.play(10 * time.Second)
+		e.close()
+		time.Sleep(media.WithdrawDelay)
+		off()
+		time.Sleep(2 * time.Second)
+		w.marked('b', inAC3).run(path{}, 4*time.Second)
+		time.Sleep(time.Minute)
+
+		finished := listen(1)()
+		if total := finished["first"] + finished["second"] + finished["silence"]; finished["first"] < 9 || finished["second"] < 8 || total < 23.5 {
+			t.Errorf("the recording has these seconds of audio: %v", finished)
+		}
+		if live := growing(); live["first"] != finished["first"] || live["second"] != finished["second"] {
+			t.Errorf("while it grew, it had %v, and now %v", live, finished)
+		}
+	})
 }

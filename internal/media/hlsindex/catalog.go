@@ -63,6 +63,8 @@ type Catalog struct {
 	// Ended and Starts are from the catalog of a replay: whether the run has ended, and where the recording of each track begins.
 	Ended  bool
 	Starts map[string]time.Duration
+	// HasAAC says that the replay has a transcoder's AAC of some of its audio.
+	HasAAC bool
 	// Events are the event timelines; of a replay, those that have a group.
 	Events []catalog.DataTrack
 	// NamedRun is the run that the documents name, for a caller that replaces Run.
@@ -117,6 +119,7 @@ func NewCatalog(docs catalog.Documents, renditions []catalog.Rendition, skipped 
 	if run := catalog.Get[string](recording, "run"); replay.ValidRun(run) {
 		c.Run = run
 	}
+	c.HasAAC = catalog.Get[bool](recording, "aac")
 	c.Events, c.NamedRun = eventTimelines(docs, root), c.Run
 	skews := make(map[string]float64)
 	if described := root.List(DescribedSection); recording != nil && described != nil {

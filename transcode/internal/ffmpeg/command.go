@@ -11,6 +11,7 @@ import (
 	"strconv"
 	"strings"
 
+	"github.com/moqmesh/moqmesh/internal/transcoded"
 	"github.com/moqmesh/moqmesh/transcode/internal/sandbox"
 )
 
@@ -18,7 +19,7 @@ const (
 	// DefaultEncoder is the encoder whose options are built in.
 	DefaultEncoder = "libx264"
 	// SampleRate is that of Opus, and of the AAC that a process makes.
-	SampleRate = 48_000
+	SampleRate = transcoded.AACSampleRate
 	// MaxPixels is the size of the largest picture that is decoded.
 	MaxPixels = 4096 * 2304
 

@@ -16,10 +16,7 @@ import (
 	"github.com/moqmesh/moqmesh/transcode/internal/ladder"
 )
 
-const (
-	maxAudioTracks = 8
-	channelBitrate = 64_000 // of AAC
-)
+const maxAudioTracks = 8
 
 // plan says how a rendition is made.
 type plan struct {
@@ -73,9 +70,9 @@ func playsEverywhere(t container.Track) bool {
 
 func audioPlan(l feed.Listing, from container.Track, index int) plan {
 	_, channels := from.Parsed.Audio()
-	channels = min(max(channels, 1), 2)
+	channels = transcoded.AACChannels(channels)
 	origin := transcoded.Origin{Name: audioName(index), From: from.Name, Run: l.Run()}
-	return plan{origin, from, ffmpeg.Output{Bitrate: channels * channelBitrate, Channels: channels}}
+	return plan{origin, from, ffmpeg.Output{Bitrate: channels * transcoded.AACChannelBitrate, Channels: channels}}
 }
 
 // videoPlans returns the steps below the smallest track. If none plays everywhere, the fallbacks of the largest fill in the rest.
