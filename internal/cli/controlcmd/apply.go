@@ -39,6 +39,7 @@ func applyMain(ctx context.Context, args []string, std cli.Streams) int {
 	c := newCall("moqmesh apply", "FILE", applyAbout)
 	dry := c.flags.Bool("dry-run", false, "only show what would change")
 	prune := c.flags.Bool("prune", false, "delete accounts, streams and stream keys that the file does not list, and reset the fields that it omits")
+	recordings := addRecordingsFlag(c.flags)
 	dir := c.flags.String("keys-dir", "", "write each new key to a file in `DIR` that only you can read, and do not print it")
 	return c.run(args, std, 1, func(api *controlapi.Client, rest []string) error {
 		want, err := readWanted(rest[0], std.In)
@@ -59,7 +60,13 @@ func applyMain(ctx context.Context, args []string, std cli.Streams) int {
 			if *dry {
 				continue
 			}
+			if s.hasRecordings && *recordings != "" {
+				s.path += "?recordings=" + string(*recordings)
+			}
 			if err := a.do(ctx, s); err != nil {
+				if s.hasRecordings {
+					err = recordings.explain(err)
+				}
 				return fmt.Errorf("%s: %w (%d of %d changes made; run the command again for the rest)", s.what, err, i, len(steps))
 			}
 		}

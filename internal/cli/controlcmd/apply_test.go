@@ -1,10 +1,16 @@
 package controlcmd
 
 import (
+	"net/url"
 	"os"
 	"path/filepath"
+	"regexp"
 	"strings"
 	"testing"
+	"time"
+
+	"github.com/moqmesh/moqmesh/internal/controlapi"
+	"github.com/moqmesh/moqmesh/internal/controlapi/apitypes"
 )
 
 const applied = `# ours
@@ -112,6 +118,29 @@ func TestApplyKeepsOmittedFields(t *testing.T) {
 		if !strings.Contains(got, want) {
 			t.Errorf("--prune lacks %q:\n%s", want, got)
 		}
+	}
+}
+
+func TestPruneAsksAboutRecordings(t *testing.T) {
+	api, key := startControl(t)
+	c, file := controlTool{t, api, key}, filepath.Join(t.TempDir(), "accounts.json")
+	scope := regexp.MustCompile(`tn_\w+`).FindString(c.do("account|create|Old"))
+	base, _ := url.Parse(api)
+	archive, now := controlapi.Client{Base: base, Key: "meter-0123456789abcdef"}, time.Now()
+	run := apitypes.RunSummary{ID: "rc_a", Broadcast: scope + "/cam", Last: now, Bytes: 1}
+	report := apitypes.ArchiveReport{Epoch: "x", Now: now, Runs: []apitypes.ReportedRun{{RunSummary: run, Started: now}}}
+	if err := archive.PostJSON(t.Context(), "/v1/archives/one/report", report, new(apitypes.ArchiveOrders), time.Minute); err != nil {
+		t.Fatal(err)
+	}
+	if err := os.WriteFile(file, []byte(`{"accounts":[{"name":"New"}]}`), 0o600); err != nil {
+		t.Fatal(err)
+	}
+	if status, _, stderr := c.run("apply|--prune|" + file); status == 0 || !strings.Contains(stderr, "--recordings keep") {
+		t.Errorf("without a choice: %d, %s", status, stderr)
+	}
+	c.do("apply|--prune|--recordings|keep|" + file)
+	if list := c.do("recording|list|--account|" + scope); !strings.Contains(list, "rc_a") || strings.Contains(list, "deleting") {
+		t.Errorf("the recording is not kept:\n%s", list)
 	}
 }
 

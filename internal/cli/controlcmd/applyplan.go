@@ -36,6 +36,8 @@ type step struct {
 	account string // name
 	stream  string // namespace
 	secret  string // name of the file for the key that the call returns; "" = it returns none
+
+	hasRecordings bool // it deletes a stream or an account, which may have some
 }
 
 func (s step) String() string {
@@ -75,7 +77,7 @@ func plan(want *wanted, have []existing, prune bool) (steps []step, extra []stri
 		for _, s := range had.streams { // first, to make room within the account's limits
 			i := slices.IndexFunc(a.Streams, func(w wantedStream) bool { return w.Namespace == s.Namespace })
 			if i < 0 {
-				drop(step{what: streamOf(s.Namespace, a.Name), path: "/v1/streams/" + url.PathEscape(s.ID)})
+				drop(step{what: streamOf(s.Namespace, a.Name), path: "/v1/streams/" + url.PathEscape(s.ID), hasRecordings: true})
 				continue
 			}
 			for _, k := range s.keys {
@@ -90,7 +92,7 @@ func plan(want *wanted, have []existing, prune bool) (steps []step, extra []stri
 	}
 	for _, a := range have {
 		if !slices.ContainsFunc(want.Accounts, func(w wantedAccount) bool { return w.Name == a.Name }) {
-			drop(step{what: fmt.Sprintf("account %q (%s)", a.Name, a.Scope), path: "/v1/accounts/" + url.PathEscape(a.Scope)})
+			drop(step{what: fmt.Sprintf("account %q (%s)", a.Name, a.Scope), path: "/v1/accounts/" + url.PathEscape(a.Scope), hasRecordings: true})
 		}
 	}
 	return steps, extra, nil
