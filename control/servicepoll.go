@@ -49,6 +49,9 @@ func (s *serviceAPI) poll(_ context.Context, in *servicePoll) (*serviceState, er
 	if err := s.register(in.ID, in.Body.Report); err != nil {
 		state.Warning = cmp.Or(state.Warning, err.Error())
 	}
+	if in.Body.Report.Kind == apitypes.HLSService {
+		state.SeveralHLS = s.registry.States(time.Now()).Running(apitypes.HLSService) > 1
+	}
 	state.Warning = cmp.Or(state.Warning, services.RegionWarning(s.tracker.Fleet(), in.Body.Report.Region))
 	return &serviceState{state}, nil
 }

@@ -9,6 +9,7 @@ import (
 	"testing/synctest"
 	"time"
 
+	"github.com/moqmesh/moqmesh/control/internal/services"
 	"github.com/moqmesh/moqmesh/internal/controlapi/apitypes"
 	"github.com/moqmesh/moqmesh/internal/fleet"
 )
@@ -31,6 +32,25 @@ func partsOf(s apitypes.ServiceState) string {
 	}
 	slices.Sort(parts)
 	return strings.Join(parts, " ")
+}
+
+func TestHLSServersLearnOfEachOther(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		i := startStepped(t, fleetSettings(t))
+		several := func(id, kind string) bool {
+			return i.pollAs(id, apitypes.ServicePoll{Report: apitypes.ServiceReport{Kind: kind}}).SeveralHLS
+		}
+		if several("one", "hls") || several("archive", "archive") || several("one", "hls") {
+			t.Error("one server counts as several")
+		}
+		if !several("two", "hls") || !several("one", "hls") {
+			t.Error("two servers are not told of each other")
+		}
+		time.Sleep(services.DownAfter)
+		if several("one", "hls") {
+			t.Error("a server that is down still counts")
+		}
+	})
 }
 
 func TestPollAnswersWhatHasChanged(t *testing.T) {

@@ -23,12 +23,17 @@ func Settings() service.Settings[server.Config] {
 		Schema:   server.Schema(build.Read().Version),
 		What:     "an HLS server",
 		Logging:  func(c server.Config) logging.Config { return c.Logging },
-		Validate: func(c *server.Config, _ *config.Report) config.Problems { return c.Validate() },
+		Validate: validate,
 		Check:    func(ctx context.Context, c server.Config) config.Problems { return c.CheckFiles(ctx) },
 		Warnings: func(c server.Config) config.Problems { return expiry.Expired(c.Connect.Tokens()) },
 		Advice:   server.Config.Advice,
 		URLHint:  service.ConnectHint,
 	}
+}
+
+func validate(c *server.Config, report *config.Report) config.Problems {
+	_, c.Index.Chosen = report.Origins["index.own"]
+	return c.Validate()
 }
 
 func run(ctx context.Context, p *service.Process) int {

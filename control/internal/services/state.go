@@ -82,6 +82,16 @@ func (e *entry) state(now time.Time) State {
 	return s
 }
 
+// Running counts the services of a kind that are not down.
+func (all States) Running(kind string) (n int) {
+	for _, s := range all {
+		if s.Kind == kind && s.Status != fleet.Down {
+			n++
+		}
+	}
+	return n
+}
+
 // Rows returns the services as operators see them. file may be nil.
 func (all States) Rows(now time.Time, file *fleet.File) (rows []fleet.Service) {
 	for _, s := range all {

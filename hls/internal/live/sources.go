@@ -50,14 +50,15 @@ func (st *Stream) chooseAuthor(ctx context.Context, live feed.Source) (sources, 
 	case len(c.Renditions) == 0:
 		return sources{}, message.ErrNoCMAF
 	}
-	if !st.index.Own || !hasReferences(c) { // an archive neither records nor indexes other broadcasts' tracks
+	own := st.index.Own()
+	if !own || !hasReferences(c) { // an archive neither records nor indexes other broadcasts' tracks
 		if recorded, ok := st.indexedReplay(ctx); ok {
 			return sources{upstream.SourcesOf(recorded), archiveIndexes}, nil
 		}
 	}
 	st.Mu.Lock()
 	defer st.Mu.Unlock()
-	if !st.index.Own || st.author == archiveIndexes || st.numberer == archiveNumbers { // it waits for the archive
+	if !own || st.author == archiveIndexes || st.numberer == archiveNumbers { // it waits for the archive
 		return sources{}, message.ErrNoIndex
 	}
 	return sources{st.ownSources(located), serverIndexes}, nil

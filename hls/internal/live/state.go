@@ -93,8 +93,6 @@ func (st *Stream) checkStateLocked() error {
 		return errors.New("a takeover that nobody has numbered")
 	case st.numberer == serverNumbers && st.takeovers == 0:
 		return errors.New("this server numbers without a takeover")
-	case !st.index.Own && (st.author == serverIndexes || st.numberer == serverNumbers):
-		return errors.New("this server indexes or numbers, although index.own is off")
 	}
 	return nil
 }

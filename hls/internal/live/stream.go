@@ -24,7 +24,7 @@ import (
 
 // Indexing is what a server does for a broadcast that nobody else indexes or numbers.
 type Indexing struct {
-	Own          bool          // it does both itself
+	Own          func() bool   // reports whether it may now begin to do either itself
 	Target, Part time.Duration // of its own index; see [hlsindex.Options]
 }
 

@@ -84,7 +84,7 @@ func (st *Stream) takeOver(ctx context.Context, c hlsindex.Catalog, from upstrea
 	if ctx.Err() != nil {
 		return context.Cause(ctx)
 	}
-	if !st.index.Own {
+	if !st.index.Own() {
 		own = nil
 	}
 	if err = st.continueWith(archived, own); misfit != nil && err != nil {

@@ -45,6 +45,7 @@ func (s *Service) describe(r *apitypes.ServiceReport) {
 
 func (s *Service) apply(state apitypes.ServiceState) {
 	s.gate.SetExhausted(state.Limits.Exhausted)
+	s.several.Store(state.SeveralHLS)
 	if state.Public != nil {
 		rules := *state.Public
 		rules.Full = state.Limits.Full

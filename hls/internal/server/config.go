@@ -72,7 +72,8 @@ type Archive struct {
 
 // Index is for broadcasts that come without an HLS index.
 type Index struct {
-	Own    bool          `key:"own" help:"cut segments and number takeovers here if neither the publisher nor an archive does; switch it off if several servers feed one CDN"`
+	Own    bool          `key:"own" help:"cut segments and number takeovers here if neither the publisher nor an archive does; unless you set it, it is off while the control API knows several HLS servers"`
+	Chosen bool          // Own has been set, and holds however many servers there are
 	Target time.Duration `key:"/hls.target" was:"index.target" help:"target duration of such segments, 2s to 10s; 0 = the interval between key frames"`
 	Part   time.Duration `key:"/hls.part" was:"index.part" help:"part target of such segments, from 200ms; it is rounded up to whole frames"`
 }

@@ -17,6 +17,7 @@ import (
 
 	"github.com/moqmesh/moqmesh/hls/internal/presentation"
 	"github.com/moqmesh/moqmesh/hls/internal/upstream"
+	"github.com/moqmesh/moqmesh/internal/controlapi/apitypes"
 	"github.com/moqmesh/moqmesh/internal/test/hlscheck"
 	"github.com/moqmesh/moqmesh/internal/test/testtool"
 	"github.com/moqmesh/moqmesh/moq"
@@ -461,6 +462,22 @@ func TestOwnIndex(t *testing.T) {
 				t.Errorf("%v broadcasts of the kind %s", n, kind)
 			}
 		})
+	})
+}
+
+func TestOwnIndexIsOffAmongSeveralServers(t *testing.T) {
+	simulate(t, func(w *world) {
+		e, s, chosen := w.publishOver("cam", path{catalog: foreign}), w.server(), w.server(func(c *Config) { c.Index.Chosen = true })
+		w.work.Go(func() { e.play(20 * time.Second) })
+		state := apitypes.ServiceState{Limits: new(apitypes.AccountLimits), SeveralHLS: true}
+		s.apply(state)
+		chosen.apply(state)
+		w.want(s, index, http.StatusServiceUnavailable)
+		w.want(chosen, index, http.StatusOK)
+
+		state.SeveralHLS = false
+		s.apply(state)
+		w.want(s, index, http.StatusOK)
 	})
 }
 

@@ -90,7 +90,12 @@ func (s *Service) findStream(q message.Request) (*live.Stream, error) {
 }
 
 func (s *Service) newStream(base *presentation.Base) *live.Stream {
-	return live.New(base, live.Indexing{Own: s.cfg.Index.Own, Target: s.cfg.Index.Target, Part: s.cfg.Index.Part})
+	return live.New(base, live.Indexing{Own: s.ownsIndex, Target: s.cfg.Index.Target, Part: s.cfg.Index.Part})
+}
+
+// ownsIndex reports whether this server may cut and number by itself. Each of several would serve other bytes under one URL.
+func (s *Service) ownsIndex() bool {
+	return s.cfg.Index.Own && (s.cfg.Index.Chosen || !s.several.Load())
 }
 
 // serveLocked starts a stream, and keeps it until it has stopped.

@@ -11,6 +11,7 @@ import (
 	"net/http"
 	"slices"
 	"sync"
+	"sync/atomic"
 	"time"
 
 	"github.com/moqmesh/moqmesh/hls/internal/audience"
@@ -46,6 +47,7 @@ type Service struct {
 	counts     counts
 	shortages  quota.Shortages
 	audience   audience.Audience
+	several    atomic.Bool // the control API knows more than one HLS server
 
 	mu         sync.Mutex                // guards what follows; it comes before that of a presentation
 	streams    map[string][]*live.Stream // by broadcast, the newest last: their runs are known only once they have started

@@ -36,6 +36,8 @@ type ServiceState struct {
 	Recording *RecordingRules `json:"recording,omitempty" doc:"for an archive"`
 	Public    *PublicRules    `json:"public,omitempty" doc:"for an HLS server"`
 	Transcode *TranscodeRules `json:"transcode,omitempty" doc:"for a transcoder"`
+
+	SeveralHLS bool `json:"several_hls,omitempty" doc:"in every answer to an HLS server: more than one is running"`
 }
 
 // AccountLimits are the limits that a service enforces, by scope of the account.
