@@ -20,7 +20,7 @@ func spanWith(s timeline.Span, first, last uint64) Span {
 		g.Folder.Run = s.Run
 		r.Segments = append(r.Segments, g.Until(&hlsindex.Record{Previous: hlsindex.Summary{End: at + 1000, Frames: 1}}))
 	}
-	return Span{s, []Rendition{r}}
+	return Span{Span: s, Renditions: []Rendition{r}}
 }
 
 func TestGrowingPlaylistWithSegmentsMissing(t *testing.T) {
