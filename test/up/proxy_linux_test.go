@@ -269,7 +269,7 @@ func TestMappedPortsOnABareAddress(t *testing.T) {
 	m := s.newServer(strings.ReplaceAll(recipeBlock(t, "toml up.toml"), liveName, liveAddr) + recipeBlock(t, "toml"))
 	s.launch(container, m, "up")
 	s.awaitReady(m)
-	if got, want := fmt.Sprint(m.Ports), "[443/tcp 443/udp 11935/tcp 18890/udp 18889/udp]"; got != want {
+	if got, want := fmt.Sprint(m.Ports), "[443/tcp 443/udp 11935/tcp 11936/tcp 18890/udp 18889/udp]"; got != want {
 		t.Errorf("the ports to open are %s, want %s", got, want)
 	}
 	for format, address := range map[string]string{"flv": m.Ingest.RTMP, "mpegts": m.Ingest.SRT} {
