@@ -48,7 +48,8 @@ type pausingWriter struct {
 }
 
 func (w *pausingWriter) Write(b []byte) (int, error) {
-	if w.written += len(b); w.written > w.after {
+	w.written += len(b)
+	if w.written > w.after {
 		w.pause()
 	}
 	return io.Discard.Write(b)
