@@ -94,7 +94,8 @@ func index(author *hlsindex.Author, inputs []*input, zero time.Time) (made []hls
 			break
 		}
 		inputs = slices.DeleteFunc(inputs, func(in *input) bool { return in == next })
-		if next.HLS = author.Field(next.Name); next.HLS != nil {
+		next.HLS = author.Field(next.Name)
+		if next.HLS != nil {
 			made = slices.DeleteFunc(made, func(r hlsindex.Rendition) bool { return r.HLS.Name == next.HLS.Name })
 			made = append(made, next.Rendition)
 		}

@@ -52,7 +52,8 @@ func parseClipQuery(raw string) (q clipQuery, err error) {
 	if q.partial, err = strconv.ParseBool(cmp.Or(q.Get("partial"), "0")); err != nil {
 		return q, errors.New("partial: want 1 or 0")
 	}
-	if q.list, err = strconv.ParseBool(cmp.Or(q.Get("list"), "0")); err != nil {
+	q.list, err = strconv.ParseBool(cmp.Or(q.Get("list"), "0"))
+	if err != nil {
 		return q, errors.New("list: want 1 or 0")
 	}
 	if q.Get("download") == singleFile {

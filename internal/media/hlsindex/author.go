@@ -131,7 +131,8 @@ func (a *Author) vacant(video bool) (*rendition, error) {
 
 func (a *Author) create(name string, video bool) (r *rendition, err error) {
 	r = &rendition{author: a, name: name, video: video}
-	if r.out.track, err = a.b.Create(r.field().Track, TrackInfo); err != nil {
+	r.out.track, err = a.b.Create(r.field().Track, TrackInfo)
+	if err != nil {
 		return nil, fmt.Errorf("create track %s: %w", r.field().Track, err)
 	}
 	if index := r.field().Track; a.opts.Wrote != nil {
