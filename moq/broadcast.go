@@ -29,6 +29,8 @@ type Broadcast struct {
 	carried   carry // called when the first reader comes and the last one leaves
 	trial     trial // for the current source and those on the way to it
 	listing   listing
+	created   int64 // by Cache.clock
+	advances  advances
 	replay    atomic.Bool   // see IsReplay
 	path      atomic.Value  // a string: where an origin last had it
 	publisher atomic.Uint64 // first hop of its routes; 0 = unknown, or this process
@@ -51,7 +53,7 @@ type Broadcast struct {
 // NewBroadcast returns a broadcast whose tracks come from source. If that is nil, they only come
 // from Create.
 func NewBroadcast(cache *Cache, source Source) *Broadcast {
-	return &Broadcast{cache: cache, source: source, sourced: source != nil, tracks: make(map[TrackKey]*Track)}
+	return &Broadcast{cache: cache, source: source, sourced: source != nil, created: cache.clock.Load(), tracks: make(map[TrackKey]*Track)}
 }
 
 // IsReplay reports whether an origin has the broadcast at a path with the segment ".rewind". Its source is then expected to

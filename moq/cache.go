@@ -26,6 +26,7 @@ type Cache struct {
 	expired  atomic.Int64 // groups dropped because of their age
 	shed     atomic.Int64 // see CacheStats
 	unmerged atomic.Int64 // see CacheStats
+	clock    atomic.Int64 // the time of the last Advance, in Unix ms
 	head     int          // bytes of each payload that are stored; 0 = all
 
 	spawn   func(job func()) // see Origin.WakeWith; nil = none
@@ -249,6 +250,7 @@ func (e *cacheEntry) link(before *cacheEntry) {
 // Advance sets the time and drops groups that are too old. Call it about once a second. Groups
 // that were written before the first call count as written then.
 func (c *Cache) Advance(now time.Time) {
+	c.clock.Store(now.UnixMilli())
 	c.mu.Lock()
 	c.began, c.now = cmp.Or(c.began, now), now
 	partitions := slices.Collect(maps.Values(c.partitions))

@@ -93,6 +93,9 @@ func (t *Track) updateDemandLocked() {
 	if old := t.wanted; !t.start.original.Set && old.Subscribers > 0 && (d.MaxAge > old.MaxAge || d.Start != old.Start || d.Named != old.Named) {
 		t.start.original = t.firstLocked()
 	}
+	if t.wanted.Subscribers == 0 {
+		t.wantedAt = t.cache.clock.Load()
+	}
 	t.wanted = d
 	t.feeds.demandChanged(d)
 }

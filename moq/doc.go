@@ -26,7 +26,7 @@
 //	Broadcast.mu     the sources and the set of tracks
 //	Track.mu         groups, readers and feeds; never two tracks at once
 //	Subscription.mu  one reader's cursor
-//	batch.mu, listing.mu, Cache.mu
+//	batch.mu, listing.mu, advances.mu, Cache.mu
 //
 // Origin.mu guards routes and names. It is taken after Origin.moving and is never held together with the others: what a
 // change of route does to a broadcast is queued in Origin.moves. A [Source] is called with no lock but Origin.moving.

@@ -40,6 +40,7 @@ type Group struct {
 	arrival   uint64      // position in the track's arrival order
 	ordinal   uint64      // how many whole groups arrived before it
 	arrivedAt time.Time   // when it started to arrive; zero = unknown
+	began     int64       // the earliest at which it can have begun, in Unix ms; 0 = unknown
 	endedAt   time.Time   // when its last frame or object had come; zero = not yet, or unknown
 
 	measuredSpan Limit // of the frames that the track's encodedRate has counted; guarded by track.mu

@@ -115,7 +115,7 @@ func (s *Subscription) nextPublished(inTime bool) (r GroupReader, ok, known bool
 		return s.nextPublished(inTime)
 	}
 	partly := g.first > 0 || s.opts.Start.Kind == StartAt && g.Sequence == s.opts.Start.Group || s.endsWithin(g)
-	if partly || g.Sequence < s.floor || !s.inOrder(g) || s.aboveLocked(g) || g.snapshot().err != nil {
+	if partly || g.Sequence < max(s.floor, s.sinceFloor) || !s.inOrder(g) || s.aboveLocked(g) || g.snapshot().err != nil {
 		return r, false, false
 	}
 	// The group has just been written, so its place in the cache need not change.

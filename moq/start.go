@@ -94,9 +94,9 @@ func (t *Track) firstLocked() Limit {
 // from there. Relays and archives sort groups themselves, and get them.
 func (s *Subscription) floorLocked() uint64 {
 	if s.first {
-		return max(s.floor, s.t.start.original.V)
+		return max(s.floor, s.sinceFloorLocked(), s.t.start.original.V)
 	}
-	return s.floor
+	return max(s.floor, s.sinceFloorLocked())
 }
 
 func (s *Subscription) moveFloorLocked() {

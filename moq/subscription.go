@@ -48,6 +48,9 @@ type SubscribeOptions struct {
 	// Relay is set by another relay that wants only the publishers at one relay of a shared namespace, to that hop id.
 	// It may get the objects of others too.
 	Relay uint64
+	// Since: the reader gets only groups that are known to have begun at or after this time, so it may have to wait for the next one.
+	// That needs [Cache.Advance]. Zero: it gets all. Update does not change it.
+	Since time.Time
 }
 
 // Subscription is a reader's cursor in a track. Only one goroutine can use it at a time.
@@ -71,6 +74,7 @@ type Subscription struct {
 	next            uint64     // next arrival to look at
 	passed          uint64     // whole groups among the arrivals before that
 	floor           uint64     // lowest group wanted; see floorLocked
+	sinceFloor      uint64     // lowest group that Since allows; MaxUint64 = not known yet
 	first           bool       // it is a viewer who begins where the source does
 	lowest          uint64     // lowest group served; MaxUint64 before the first
 	above           uint64     // one past the highest group served
@@ -106,7 +110,12 @@ func (s *Subscription) unlock() {
 
 // subscribeLocked adds a reader.
 func (t *Track) subscribeLocked(opts SubscribeOptions, wake func()) *Subscription {
+	opts.Since = t.b.Restriction(opts.Since)
+	opts = t.confineLocked(opts)
 	s := &Subscription{t: t, wake: wake, viewer: !opts.Relayed, objects: opts.Objects, opts: opts, datagramsSeen: t.datagrams.count, lowest: math.MaxUint64, joined: t.arrived}
+	if !opts.Since.IsZero() {
+		s.sinceFloor = math.MaxUint64
+	}
 	s.reportsGroups = opts.ReportGroups
 	if s.reportsGroups {
 		t.reporters++
@@ -118,7 +127,7 @@ func (t *Track) subscribeLocked(opts SubscribeOptions, wake func()) *Subscriptio
 	if t.unread { // as if it had subscribed earlier
 		s.joined = 0
 	}
-	if t.unread && s.objects && len(t.groups) > 0 { // a publisher may begin with datagrams as soon as it is asked
+	if t.unread && s.objects && len(t.groups) > 0 && opts.Since.IsZero() { // a publisher may begin with datagrams as soon as it is asked
 		s.datagramsSeen -= uint64(len(t.datagrams.ring))
 	}
 	t.unread = false
@@ -136,6 +145,8 @@ func (s *Subscription) Update(opts SubscribeOptions) {
 	s.lock()
 	defer s.unlock()
 	old, floor := s.opts, s.floor
+	opts.Since = old.Since
+	opts = t.confineLocked(opts)
 	s.opts, s.recall = opts, true
 	if opts.MaxAge > old.MaxAge {
 		s.returnPromisedLocked()

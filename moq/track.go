@@ -41,6 +41,8 @@ type Track struct {
 	meter     meter
 	received  received
 	wanted    Demand
+	wantedAt  int64 // when the first of the present subscribers came, by Cache.clock
+	advanced  int64 // when it was last seen to begin a group, likewise; 0 = never
 	datagrams datagrams
 	changed   gate.Gate
 	fetched   map[uint64]*fetch
@@ -208,6 +210,7 @@ func (t *Track) insertLocked(g *Group) {
 	if last := t.lastLocked(); last != nil && last.Sequence < g.Sequence {
 		t.cache.free(last)
 	}
+	t.dateLocked(g)
 	i := indexOf(t.groups, g.Sequence)
 	t.groups = slices.Insert(t.groups, i, g)
 	t.reached = max(t.reached, g.Sequence+1)
@@ -319,6 +322,7 @@ func (t *Track) lastLocked() *Group { return newest(t.groups) }
 
 // closeLocked ends the track and drops all groups. It does nothing after the end.
 func (t *Track) closeLocked(err error) {
+	t.b.advances.put(t.key, t.advanced)
 	for _, g := range []*Group{t.edgeLocked(), t.lastLocked()} {
 		if g != nil {
 			t.cache.free(g) // a removed broadcast keeps nothing

@@ -2,6 +2,7 @@ package core
 
 import (
 	"sync/atomic"
+	"time"
 
 	"github.com/moqmesh/moqmesh/moq"
 )
@@ -18,6 +19,8 @@ type Access struct {
 	// Widened, if not nil, returns a channel that is closed when the results of Subscribe next change. The peer is then
 	// told of what it may see now.
 	Widened func() <-chan struct{}
+	// Since returns the time before which the peer gets no groups of a live track; zero = it gets all. nil is the same.
+	Since func(track string) time.Time
 	// NoPublish: we do not ask the peer for announcements. NoSubscribe: we refuse its requests.
 	NoPublish, NoSubscribe bool
 	// Reads, if not nil, is called whenever the peer requests content. If it refuses, it also ends
@@ -51,6 +54,9 @@ func (a Access) WithDefaults() Access {
 	}
 	if a.Subscribe == nil {
 		a.Subscribe = all
+	}
+	if a.Since == nil {
+		a.Since = func(string) time.Time { return time.Time{} }
 	}
 	if a.Reads == nil {
 		a.Reads = func() bool { return true }

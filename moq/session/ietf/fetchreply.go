@@ -34,7 +34,7 @@ type fetchReply struct {
 // newFetchReply returns the reply to a request that lasts as long as ctx. The caller sets its range and calls end.
 func (s *Session) newFetchReply(ctx context.Context, id uint64, p moqt.Params) *fetchReply {
 	r := &fetchReply{s: s, id: id}
-	r.fetch = fetchrange.Fetch{Sink: r, Timeout: s.peer.Limits.Request}
+	r.fetch = fetchrange.Fetch{Sink: r, Timeout: s.peer.Limits.Request, Since: s.peer.Access.Since}
 	r.fetch.Backward, r.fetch.Priority = p.GroupOrder == moqt.Descending, 255-moqt.DefaultPriority
 	r.fetch.FillTimeout, r.fetch.Limited = p.FillTimeout.V, p.FillTimeout.OK
 	if p.Priority.OK {

@@ -32,6 +32,9 @@ func (s *Session) fetchTo(ctx context.Context, q *request, m lite.Fetch) error {
 		return err
 	}
 	defer t.Drop()
+	if t.Withholds(m.Group, s.peer.Access.Since(t.Key().Name)) {
+		return moq.ErrNotFound
+	}
 	defer s.peer.Reading(m.Broadcast, func() { q.reject(moq.ErrUnroutable) })()
 	if q.objects && !t.IsReplay() {
 		return s.fetchObjects(ctx, q, t, m)

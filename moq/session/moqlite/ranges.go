@@ -60,7 +60,7 @@ func (s *Session) sendRange(ctx context.Context, q *request, m rangeRequest, rep
 		return fetchrange.ErrUnsupported
 	}
 	defer s.peer.Reading(m.broadcast, func() { q.reject(moq.ErrUnroutable) })()
-	f := fetchrange.Fetch{Request: m.Request, Sink: reply, Timeout: s.peer.Limits.Request}
+	f := fetchrange.Fetch{Request: m.Request, Sink: reply, Timeout: s.peer.Limits.Request, Since: s.peer.Access.Since}
 	return f.Serve(ctx, b, moq.TrackKey{Suffix: suffix, Name: s.trackName(m.track)})
 }
 

@@ -108,6 +108,9 @@ func (d *Sender) Deliver(b *moq.Broadcast, key moq.TrackKey, opts moq.SubscribeO
 	v.objects, v.layers.top = opts.Objects, moq.DefaultTrackInfo.Priority
 	v.reports = !v.replay && reportsGroups(peer, opts.Objects)
 	opts.ReportGroups = v.reports
+	if d.Since != nil {
+		opts.Since = d.Since(key.Name)
+	}
 	opts.Relayed = d.ToRelay != nil && d.ToRelay()
 	if opts.Relayed {
 		d.job.SetAlone() // a link's rounds encrypt much more than a viewer's

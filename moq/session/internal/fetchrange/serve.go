@@ -23,6 +23,8 @@ type Fetch struct {
 	Timeout time.Duration
 	// Frames: the viewer gets the frames of each group, numbered from 0, in place of its objects.
 	Frames bool
+	// Since, if not nil, returns the time before which the viewer gets no groups of a track; zero = it gets all.
+	Since func(track string) time.Time
 
 	key      moq.TrackKey
 	track    *moq.Track // nil while the request only passes through
@@ -40,6 +42,9 @@ func (f *Fetch) Serve(ctx context.Context, b *moq.Broadcast, key moq.TrackKey) e
 	}
 	f.key = key
 	t := b.HoldLive(key, f.Relay)
+	if t == nil && !b.Restriction(f.since(key)).IsZero() { // only a live track knows when its groups began
+		return moq.ErrNotFound
+	}
 	if t == nil {
 		err := f.forward(ctx, b)
 		// Some publishers answer no FETCH, but begin each subscription with their newest group.
@@ -52,8 +57,18 @@ func (f *Fetch) Serve(ctx context.Context, b *moq.Broadcast, key moq.TrackKey) e
 		}
 	}
 	defer t.Drop()
+	if t.Withholds(f.From.Group, f.since(key)) {
+		return moq.ErrNotFound
+	}
 	f.Relay = 0 // the track chooses among its publishers
 	return f.serveHeld(ctx, t)
+}
+
+func (f *Fetch) since(key moq.TrackKey) time.Time {
+	if f.Since == nil {
+		return time.Time{}
+	}
+	return f.Since(key.Name)
 }
 
 // forward passes the whole request to the first publisher that has the track. It returns ErrUnsupported if the
@@ -103,6 +118,9 @@ func (f *Fetch) serveHeld(ctx context.Context, t *moq.Track) error {
 
 // ServeExactly answers a joining FETCH or a fill, whose range the subscription has determined.
 func (f *Fetch) ServeExactly(ctx context.Context, t *moq.Track) error {
+	if t.Withholds(f.From.Group, f.since(t.Key())) {
+		return moq.ErrNotFound
+	}
 	if err := f.describe(ctx, t); err != nil {
 		return err
 	}

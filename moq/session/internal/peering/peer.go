@@ -85,6 +85,7 @@ func (p *Peer) Init(conn, sending core.Conn, cfg core.Config) {
 	p.Sender = egress.NewSender(sending, cfg.Limits, cfg.Counters)
 	p.replayFetches = make(chan struct{}, maxReplayFetches)
 	p.Sender.ToRelay = p.Link.toRelay
+	p.Sender.Since = func(track string) time.Time { return p.Access.Since(track) }
 	p.Sender.OnFlatten = p.flattened
 	p.Sender.OnSent = cfg.OnSent
 	p.Sender.Delivered = cmp.Or(cfg.Delivered, p.Sender.Delivered)

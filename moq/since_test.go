@@ -1,0 +1,86 @@
+package moq
+
+import (
+	"slices"
+	"testing"
+	"time"
+)
+
+// heldSource hands the writers of its tracks to the test.
+type heldSource struct{ w *TrackWriter }
+
+func (s *heldSource) Open(w *TrackWriter) { s.w = w }
+
+func (*heldSource) Fetch(TrackKey, *GroupWriter, uint64, uint8) func() { return nil }
+
+func TestReaderGetsOnlyWhatBeganSince(t *testing.T) {
+	cache, source, key := NewCache(0), new(heldSource), TrackKey{Name: "video"}
+	now := time.Date(2027, 1, 1, 12, 0, 0, 0, time.UTC)
+	pass := func(d time.Duration) {
+		now = now.Add(d)
+		cache.Advance(now)
+	}
+	pass(0)
+	b := NewBroadcast(cache, source)
+	subscribe := func(since time.Time) *Subscription {
+		t.Helper()
+		sub, err := b.Subscribe(key, SubscribeOptions{MaxAge: time.Minute, Start: Start{Kind: StartFresh}, Since: since}, nil)
+		if err != nil {
+			t.Fatal(err)
+		}
+		_ = source.w.SetInfo(TrackInfo{MaxAge: time.Minute, Timescale: 1000}) // only the first counts
+		return sub
+	}
+	write := func(sequences ...uint64) {
+		t.Helper()
+		for _, n := range sequences {
+			if err := source.w.WriteGroup(n, Frame{Timestamp: 1000 * n, Payload: []byte("x")}); err != nil {
+				t.Fatal(err)
+			}
+		}
+	}
+	expect := func(who string, sub *Subscription, want ...uint64) {
+		t.Helper()
+		var got []uint64
+		for g, ok := sub.NextInTime(); ok; g, ok = sub.NextInTime() {
+			got = append(got, g.Sequence())
+		}
+		if !slices.Equal(got, want) {
+			t.Errorf("%s gets %v, want %v", who, got, want)
+		}
+	}
+
+	pass(10 * time.Second)
+	opening := now
+	pass(time.Second)
+	first := subscribe(opening)
+	if d, _ := source.w.Demand(); d.Start != (Start{NoEarlier: true}) {
+		t.Errorf("the source is asked to start at %+v", d.Start)
+	}
+	write(1, 2) // from the source's cache
+	expect("the first viewer", first)
+	pass(openingBurst)
+	write(3, 0, 5, 4)
+	expect("the first viewer", first, 3, 5, 4)
+	later, owner := subscribe(opening), subscribe(time.Time{})
+	expect("a later viewer", later, 3, 5, 4)
+	expect("a viewer with a ticket", owner, 1, 2, 3, 0, 5, 4)
+	later.Update(SubscribeOptions{MaxAge: Unlimited, Start: Start{Kind: StartAt}})
+	expect("a viewer who asks for more", later)
+	if track := first.Track(); !track.Withholds(2, opening) || track.Withholds(3, opening) || track.Withholds(2, time.Time{}) {
+		t.Error("want exactly the groups below 3 withheld, and only from the restricted")
+	}
+
+	for _, sub := range []*Subscription{first, later, owner} {
+		sub.Close()
+	}
+	source.w.Release()
+	again := subscribe(opening)
+	write(6)
+	expect("a viewer of the reopened track", again, 6)
+
+	pass(publisherMemory)
+	if b.Restriction(opening).IsZero() || !NewBroadcast(cache, source).Restriction(opening).IsZero() {
+		t.Error("want the broadcast from before the opening restricted, and no later one")
+	}
+}
