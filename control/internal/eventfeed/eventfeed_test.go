@@ -208,12 +208,12 @@ func TestEventsOutlastARestartAndATakeover(t *testing.T) {
 	primary := s.encode("r1", time.Hour)
 	before, stop := s.instance()
 	shown := s.mustSend(before, events.Event{ID: "shown", Duration: time.Hour}, nil)
-	planned := s.mustSend(before, events.Event{ID: "planned"}, new(shown.Time+30*time.Minute))
+	s.mustSend(before, events.Event{ID: "planned"}, new(shown.Time+30*time.Minute))
 	stop()
 
 	after, _ := s.instance()
 	v := s.watch()
-	v.expect(t, shown, planned)
+	v.expect(t, shown)
 
 	primary.stop()
 	s.encode("r2", 0)
@@ -232,7 +232,20 @@ func TestEventsOutlastARestartAndATakeover(t *testing.T) {
 	if lead := moved[0].Time - next.Time; lead > 30*time.Minute || lead < 28*time.Minute {
 		t.Errorf("the planned event is %v ahead in the new run", lead)
 	}
-	s.watch().expect(t, moved...)
+	s.watch().expect(t, moved[1:]...)
+}
+
+func TestEventIsPublishedShortlyBeforeItsFrame(t *testing.T) {
+	s := newSite(t)
+	source, v := s.encode("r1", time.Hour), s.watch()
+	p, _ := s.instance()
+	first := s.mustSend(p, events.Event{ID: "question"}, nil)
+	s.mustSend(p, events.Event{ID: "answer"}, new(first.Time+15*time.Minute))
+	hint := s.mustSend(p, events.Event{ID: "hint"}, new(source.time()+lead+200*time.Millisecond))
+	v.expect(t, first, hint)
+	if ahead := hint.Time - source.time(); ahead > lead {
+		t.Errorf("viewers have the event %v before its frame", ahead)
+	}
 }
 
 func TestRefusals(t *testing.T) {
@@ -320,7 +333,7 @@ func TestRestartedPublisherWithoutARunInheritsOnlyPlannedEvents(t *testing.T) {
 		}
 		return err
 	})
-	s.watch().expect(t, kept[0], next)
+	s.watch().expect(t, next)
 }
 
 func TestEventOfTheLastFrameIsPublished(t *testing.T) {

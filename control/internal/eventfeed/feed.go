@@ -6,6 +6,7 @@ import (
 	"errors"
 	"fmt"
 	"net/url"
+	"slices"
 	"sync"
 	"time"
 
@@ -30,6 +31,8 @@ const (
 	flushTime = time.Second
 	// advancePeriod is how often the writer learns the media time.
 	advancePeriod = 100 * time.Millisecond
+	// lead is how long before its frame an event is published. Viewers can read it from then on, so it must not be much.
+	lead = time.Second
 	// restartStep is how far timestamps must go back to show a new publisher, if its catalog names no run. A new
 	// subscription to the same publisher can begin a group earlier.
 	restartStep = 5 * time.Second
@@ -196,7 +199,7 @@ func (f *feed) publish(ctx context.Context, track *moq.TrackWriter, known frameT
 		case <-f.changed:
 			at.behind = true
 		case <-advance.C:
-			err = cmp.Or(err, writer.Advance(f.clock.newest().media))
+			err = cmp.Or(err, f.writeDue(writer, &at), writer.Advance(f.clock.newest().media))
 		case <-ctx.Done():
 			err = context.Cause(ctx)
 		}
@@ -211,7 +214,8 @@ func (f *feed) publish(ctx context.Context, track *moq.TrackWriter, known frameT
 type position struct {
 	run      string
 	sequence int64
-	behind   bool // the store may have later ones
+	behind   bool               // the store may have later ones
+	held     []store.TimedEvent // have been read, and wait for their frame or for room in the window
 }
 
 // epoch returns when the media time was 0, if it has run evenly.
@@ -235,7 +239,7 @@ func (f *feed) carryOver(ctx context.Context, first, previous frameTime) error {
 	return f.cfg.Store.TimedEvents().CarryOver(ctx, first.arrived, f.stream.ID, first.run, first.media, since)
 }
 
-// write publishes the events after a position, and moves it. If the store is down or the window is full, it stays behind.
+// write reads the events after a position, moves it, and publishes those that are due. If the store is down, it stays behind.
 func (f *feed) write(ctx context.Context, writer *events.Writer, at *position) error {
 	reading, cancel := context.WithTimeout(ctx, storeTimeout)
 	defer cancel()
@@ -246,20 +250,29 @@ func (f *feed) write(ctx context.Context, writer *events.Writer, at *position) e
 		}
 		return nil
 	}
-	now := f.clock.newest().media
 	for _, e := range added {
-		record, err := e.Record(e.Time)
-		if err == nil && time.Since(e.Due) < e.Duration+2*events.Linger { // an event may be Linger old when it is added
-			err = writer.Write(now, record)
-		}
-		if errors.Is(err, events.ErrFull) {
-			return nil
-		}
-		if err != nil {
-			return err
-		}
-		at.sequence = e.Sequence
+		at.held, at.sequence = append(at.held, e), e.Sequence
 	}
 	at.behind = false
-	return nil
+	return f.writeDue(writer, at)
+}
+
+// writeDue publishes the held events whose frame is near, as far as the window has room.
+func (f *feed) writeDue(writer *events.Writer, at *position) (err error) {
+	now := f.clock.newest().media
+	at.held = slices.DeleteFunc(at.held, func(e store.TimedEvent) bool {
+		if err != nil || e.Time > now+lead {
+			return false
+		}
+		var record events.Record
+		record, err = e.Record(e.Time)
+		if err == nil && now-e.Time < e.Duration+2*events.Linger { // an event may be Linger old when it is added
+			err = writer.Write(now, record)
+		}
+		return err == nil
+	})
+	if errors.Is(err, events.ErrFull) {
+		return nil
+	}
+	return err
 }

@@ -108,18 +108,18 @@ func (p *Publisher) Send(
 
 // place gives an event its run and its time, and returns the size of its data.
 func place(e events.Event, at *time.Duration, newest frameTime) (_ store.TimedEvent, size int, _ error) {
-	var lead time.Duration
+	var ahead time.Duration
 	if at != nil {
-		lead = *at - newest.media
+		ahead = *at - newest.media
 	}
-	if lead > events.MaxLead || lead < -events.Linger {
+	if ahead > events.MaxLead || ahead < -events.Linger {
 		return store.TimedEvent{}, 0, fmt.Errorf("%w: the stream is at %d ms, and an event can be %v before or %v after that",
 			events.ErrInvalid, newest.media.Milliseconds(), events.Linger, events.MaxLead)
 	}
 	e.Run = newest.run
-	record, err := e.Record(newest.media + lead)
+	record, err := e.Record(newest.media + ahead)
 	e, _ = record.Event() // its value is now compact
-	return store.TimedEvent{Event: e, Time: record.Time, Due: newest.arrived.Add(lead)}, len(record.Data), err
+	return store.TimedEvent{Event: e, Time: record.Time, Due: newest.arrived.Add(ahead)}, len(record.Data), err
 }
 
 // join returns the feed of a stream, which stays open until leave is called.
