@@ -11,7 +11,7 @@ import (
 	"github.com/moqmesh/moqmesh/token"
 )
 
-const generateAbout = `Creates a signing key and writes it as a JWK in base64url, the format that the relay
+const generateAbout = `Creates a key pair, or with HS a shared secret, and writes it as a JWK in base64url, the format that the relay
 and the other commands read. Existing files are not overwritten.
 ` + patternAbout
 
@@ -28,7 +28,7 @@ type generate struct {
 func tokenGenerateMain(_ context.Context, args []string, std cli.Streams) int {
 	f := cli.NewFlags("moqmesh token generate", "", generateAbout)
 	g := &generate{flags: f}
-	f.StringVar(&g.algorithm, "algorithm", "HS256", "`NAME`: HS, RS or PS with 256, 384 or 512, ES256, ES384, EdDSA")
+	f.StringVar(&g.algorithm, "algorithm", "ES256", "`NAME`: HS, RS or PS with 256, 384 or 512, ES256, ES384, EdDSA")
 	f.StringVar(&g.id, "id", "", "`ID` of the key (default: a random one)")
 	f.StringVar(&g.out, "out", "", "write the key to `FILE`; - = standard output, the default without --out-dir")
 	f.StringVar(&g.outDir, "out-dir", "", "write the key to ID.jwk in `DIR`")

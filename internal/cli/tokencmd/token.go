@@ -80,9 +80,10 @@ func tokenSignMain(_ context.Context, args []string, std cli.Streams) int {
 	f := cli.NewFlags("moqmesh token sign", "", signAbout)
 	keyFile := f.String("key", "", "`FILE` of the signing key; - = standard input")
 	grant := addScope(f, "the holder")
-	var expires, issued date
-	f.Var(&expires, "expires", "`TIME` at which the token expires: seconds since 1970, or from now with a unit, such as 12h")
-	f.Var(&issued, "issued", "`TIME` at which the token was issued, in the same forms")
+	var expires expiry
+	var issued date
+	f.Var(&expires, "expires", "`TIME` at which the token expires: seconds since 1970, from now with a unit, such as 12h, or never (default: in a day, with --cluster in a year)")
+	f.Var(&issued, "issued", "`TIME` at which the token was issued: seconds since 1970, or from now with a unit")
 	cluster := f.Bool("cluster", false, "the holder is a relay of the cluster")
 	signed, err := func() (string, error) {
 		if _, err := f.ParseArgs(args, 0); err != nil {
@@ -102,7 +103,7 @@ func tokenSignMain(_ context.Context, args []string, std cli.Streams) int {
 		if err != nil {
 			return "", err
 		}
-		claims := token.Claims{Scope: scope, Expires: time.Time(expires), IssuedAt: time.Time(issued), Cluster: *cluster}
+		claims := token.Claims{Scope: scope, Expires: expires.or(time.Now(), *cluster), IssuedAt: time.Time(issued), Cluster: *cluster}
 		signed, err := key.Sign(claims)
 		if useless := claims.CheckTime(time.Now()); err == nil && useless != nil {
 			fmt.Fprintf(std.Err, "%s: warning: no relay takes this token now: %v\n", f.Name(), useless)
@@ -223,6 +224,33 @@ func (d *date) Set(written string) error {
 	}
 	*d = date(time.Now().Add(ahead))
 	return nil
+}
+
+// expiry is a date that may be "never".
+type expiry struct {
+	date
+	never bool
+}
+
+func (e *expiry) Set(written string) error {
+	e.never = text.Trim(written) == "never"
+	if e.never {
+		return nil
+	}
+	return e.date.Set(written)
+}
+
+// or returns the time, zero for never, or the default if none was given. A relay warns before the token of its cluster expires.
+func (e *expiry) or(now time.Time, cluster bool) time.Time {
+	switch given := time.Time(e.date); {
+	case e.never:
+		return time.Time{}
+	case !given.IsZero():
+		return given
+	case cluster:
+		return now.AddDate(1, 0, 0)
+	}
+	return now.Add(24 * time.Hour)
 }
 
 func (d *date) String() string { return "" }
