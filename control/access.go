@@ -51,6 +51,7 @@ const (
 // caller is what admit found out about who makes a request.
 type caller struct {
 	scope    string          // of the account; "" = an operator
+	keyID    string          // of the account's key; "" = the caller has none
 	operator access.Operator // without a name for everybody else
 	request  *request        // for the audit trail; nil = nothing is recorded
 	key      store.StreamKey
@@ -244,7 +245,7 @@ func (s gate) logRefused(r *http.Request, who credential) {
 func (s gate) account(ctx context.Context, key string) (c caller, err error) {
 	ctx, cancel := context.WithTimeout(ctx, storeTime)
 	defer cancel()
-	c.scope, err = access.Account(ctx, s.store, key)
+	c.scope, c.keyID, err = access.Account(ctx, s.store, key)
 	return c, err
 }
 

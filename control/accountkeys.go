@@ -73,10 +73,15 @@ func (s accountAPI) listAccountKeys(ctx context.Context, in *accountKeyFilter) (
 }
 
 type accountKeyPath struct {
-	Scope string `path:"scope" maxLength:"200"`
-	Key   string `path:"key" maxLength:"200" doc:"key_…, or first for the key that the account was created with"`
+	Scope      string `path:"scope" maxLength:"200"`
+	Key        string `path:"key" maxLength:"200" doc:"key_…, or first for the key that the account was created with"`
+	KeepIssued bool   `query:"keep_issued" doc:"the tokens, links and stream keys that were made with it stay valid, as a routine rotation wants"`
 }
 
 func (s accountAPI) removeAccountKey(ctx context.Context, in *accountKeyPath) (*struct{}, error) {
-	return nil, s.store.RemoveAccountKey(ctx, in.Scope, in.Key)
+	if err := s.store.RemoveAccountKey(ctx, now(), in.Scope, in.Key, in.KeepIssued); err != nil {
+		return nil, err
+	}
+	s.docs.RefreshNow(ctx)
+	return nil, nil
 }

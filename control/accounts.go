@@ -28,15 +28,16 @@ type Account = apitypes.Account
 func showAccount(a store.Account) Account {
 	return Account{
 		Scope: a.Scope, Name: a.Name, Created: a.Created, Suspended: a.Suspended, MaxStreams: a.Streams, MaxViewers: a.Viewers, MaxMonthBytes: a.MonthBytes, OneViewer: a.OneViewer,
-		OverLimit: a.OverLimit, MaxRecordingBytes: a.Retention.Bytes, MaxRecordingAgeS: a.Retention.AgeSeconds, MaxTranscoded: a.Transcoded,
+		SharedSeats: a.SharedSeats, OverLimit: a.OverLimit, MaxRecordingBytes: a.Retention.Bytes, MaxRecordingAgeS: a.Retention.AgeSeconds, MaxTranscoded: a.Transcoded,
 		MaxBroadcasts: a.Sending.Broadcasts, MaxPublishBPS: a.Sending.BPS,
 	}
 }
 
 type newAccount struct {
 	Body *struct { // the whole body is optional
-		Name      string `json:"name,omitempty" maxLength:"200" doc:"a name for people"`
-		OneViewer bool   `json:"one_viewer_per_seat,omitempty" doc:"in all its streams: of sessions that watch from one seat, only the newest stays"`
+		Name        string `json:"name,omitempty" maxLength:"200" doc:"a name for people"`
+		OneViewer   bool   `json:"one_viewer_per_seat,omitempty" doc:"in all its streams: of sessions that watch from one seat, only the newest stays"`
+		SharedSeats bool   `json:"shared_seats,omitempty" doc:"several viewers may watch from one seat although max_viewers is set"`
 		params.AccountLimits
 	}
 }
@@ -54,7 +55,7 @@ func (s accountAPI) addAccount(ctx context.Context, in *newAccount) (*madeAccoun
 		a.Transcoded = new(int64(0))
 	}
 	if in.Body != nil {
-		a.Name, a.OneViewer = in.Body.Name, in.Body.OneViewer
+		a.Name, a.OneViewer, a.SharedSeats = in.Body.Name, in.Body.OneViewer, in.Body.SharedSeats
 		in.Body.ApplyTo(&a)
 	}
 	if err := checkName("name", a.Name); err != nil {
@@ -123,9 +124,10 @@ func (s accountAPI) oneAccount(ctx context.Context, in *accountPath) (*usedAccou
 type accountChange struct {
 	Scope string `path:"scope" maxLength:"200"`
 	Body  struct {
-		Name      *string `json:"name,omitempty" maxLength:"200" doc:"a name for people"`
-		OneViewer *bool   `json:"one_viewer_per_seat,omitempty" doc:"in all its streams: of sessions that watch from one seat, only the newest stays"`
-		Suspended *bool   `json:"suspended,omitempty" doc:"true: relays refuse its viewers and publishers until this is false again"`
+		Name        *string `json:"name,omitempty" maxLength:"200" doc:"a name for people"`
+		OneViewer   *bool   `json:"one_viewer_per_seat,omitempty" doc:"in all its streams: of sessions that watch from one seat, only the newest stays"`
+		SharedSeats *bool   `json:"shared_seats,omitempty" doc:"several viewers may watch from one seat although max_viewers is set"`
+		Suspended   *bool   `json:"suspended,omitempty" doc:"true: relays refuse its viewers and publishers until this is false again"`
 		params.AccountLimits
 	}
 }
@@ -147,6 +149,9 @@ func (s accountAPI) changeAccount(ctx context.Context, in *accountChange) (*chan
 		}
 		if in.Body.OneViewer != nil {
 			a.OneViewer = *in.Body.OneViewer
+		}
+		if in.Body.SharedSeats != nil {
+			a.SharedSeats = *in.Body.SharedSeats
 		}
 		if want := in.Body.Suspended; want != nil && *want != (a.Suspended != nil) {
 			a.Suspended = nil

@@ -83,7 +83,7 @@ func TestClipTakesNoSeat(t *testing.T) {
 	i.call("POST", path, testOperator, "").want(200)
 
 	i.call("POST", path, key, `{"from":"1&run=r2"}`).want(400)
-	clip := read[apitypes.Clip](i.call("POST", path, key, "").want(200))
+	clip := read[apitypes.Clip](i.call("POST", path, key, `{"follow":true}`).want(200))
 	u, err := url.Parse(clip.URL)
 	if err != nil || u.Path != "/archive/clip/"+scope+"/cam" || u.Query().Get("run") != "r1" || clip.HLS != "" {
 		t.Fatalf("%+v, %v", clip, err)

@@ -77,7 +77,8 @@ type refusals map[string]string
 var (
 	seatLost = refusals{
 		"401": "The token is not valid, or its seat is unknown, as after the store was restored from a backup: take another seat",
-		"410": "The seat has ended: its turn is over, its viewer was kicked or has been gone for too long",
+		"410": "The seat has ended: its turn is over, its viewer was kicked, or is anonymous and has been gone for too long",
+		"503": "The holder of a ticket has left the seat, and all are taken now: ask again after Retry-After, which keeps a place in the waiting room",
 	}
 	seatRefused = refusals{"404": "The caller has no such stream", "503": "The store takes no changes, the waiting room is full, or the account is suspended or at a limit: ask again after Retry-After"}
 )
@@ -94,7 +95,7 @@ func (s *Server) register(api huma.API) {
 	add(s, api, call{method: "PATCH", path: "/v1/accounts/{scope}", who: operatorKey, name: "change-account", summary: "Change the name or the limits of an account, suspend or resume it; absent fields stay the same"}, accounts.changeAccount)
 	add(s, api, call{method: "POST", path: "/v1/accounts/{scope}/keys", who: operatorKey, name: "add-account-key", summary: "Create another key of an account. It is in this response only", status: 201}, accounts.addAccountKey)
 	add(s, api, call{method: "GET", path: "/v1/accounts/{scope}/keys", who: operatorKey, name: "list-account-keys", summary: "List the keys of an account"}, accounts.listAccountKeys)
-	add(s, api, call{method: "DELETE", path: "/v1/accounts/{scope}/keys/{key}", who: operatorKey, name: "remove-account-key", summary: "Withdraw a key of an account; its streams and tokens stay"}, accounts.removeAccountKey)
+	add(s, api, call{method: "DELETE", path: "/v1/accounts/{scope}/keys/{key}", who: operatorKey, name: "remove-account-key", summary: "Withdraw a key of an account, with the tokens and stream keys that were made with it"}, accounts.removeAccountKey)
 	add(s, api, call{method: "DELETE", path: "/v1/accounts/{scope}", who: operatorKey, name: "remove-account", summary: "Delete an account with its streams, and close its tokens"}, accounts.removeAccount)
 
 	add(s, api, call{method: "POST", path: "/v1/streams", who: accountCall, role: Operate, name: "add-stream", summary: "Create a stream", status: 201}, streams.addStream)

@@ -12,6 +12,7 @@ import (
 	"github.com/moqmesh/moqmesh/control/internal/ownership"
 	"github.com/moqmesh/moqmesh/control/internal/store"
 	"github.com/moqmesh/moqmesh/internal/fleet"
+	"github.com/moqmesh/moqmesh/internal/rights"
 	"github.com/moqmesh/moqmesh/internal/test/testtool"
 )
 
@@ -54,7 +55,7 @@ func TestFirstTokenWaitsForTheBoundary(t *testing.T) {
 	}
 	synctest.Test(t, func(t *testing.T) {
 		time.Sleep(time.Until(above.Created))
-		if _, err := i.s.tokens.signer.sign(newPublisher(v, newLifetime(time.Hour, time.Time{})), v); err != nil || time.Since(above.Created) != ownership.Settle {
+		if _, err := i.s.tokens.signer.sign(newPublisher(v, rights.NewLifetime(now(), time.Hour, time.Time{})), v); err != nil || time.Since(above.Created) != ownership.Settle {
 			t.Errorf("a token after %v, want %v: %v", time.Since(above.Created), ownership.Settle, err)
 		}
 	})

@@ -14,6 +14,7 @@ import (
 	"github.com/moqmesh/moqmesh/internal/controlapi/tokenid"
 	"github.com/moqmesh/moqmesh/internal/replay"
 	"github.com/moqmesh/moqmesh/internal/replay/position"
+	"github.com/moqmesh/moqmesh/internal/rights"
 	"github.com/moqmesh/moqmesh/token"
 )
 
@@ -29,9 +30,11 @@ type clipRequest struct {
 }
 
 type clipBody struct {
-	From string `json:"from,omitempty" maxLength:"64" doc:"from the start of the recording (90, 1m30s), from its end (-5m), or a time (RFC 3339); default: its start"`
-	To   string `json:"to,omitempty" maxLength:"64" doc:"in the same forms; default: its end"`
-	TTL  int64  `json:"ttl_s,omitempty" minimum:"60" maximum:"86400" doc:"lifetime of the addresses in seconds; default: an hour"`
+	From   string `json:"from,omitempty" maxLength:"64" doc:"from the start of the recording (90, 1m30s), from its end (-5m), or a time (RFC 3339); default: its start"`
+	To     string `json:"to,omitempty" maxLength:"64" doc:"in the same forms; default: its end, or now if it is live"`
+	OffAir bool   `json:"off_air,omitempty" doc:"for a recording: with what its publisher sent as a standby, which was never on the air"`
+	Follow bool   `json:"follow,omitempty" doc:"without to, the clip grows with a live show, until access to the stream narrows"`
+	TTL    int64  `json:"ttl_s,omitempty" minimum:"60" maximum:"86400" doc:"lifetime of the addresses in seconds; default: an hour"`
 }
 
 type oneClip struct{ Body apitypes.Clip }
@@ -46,17 +49,20 @@ func (s recordingAPI) clip(ctx context.Context, in *clipRequest) (*oneClip, erro
 		return nil, err
 	}
 	about(ctx, "recordings", in.ID)
-	source := clipSource{scope: scope, stream: r.Stream, broadcast: r.Broadcast, run: r.Run, archives: archives, growing: r.Live, end: atDate(now())}
+	source := clipSource{id: in.ID, scope: scope, stream: r.Stream, broadcast: r.Broadcast, run: r.Run, archives: archives, growing: r.Live, end: atDate(now())}
+	source.length = now().Sub(r.First)
 	return s.issueClip(ctx, source, in.Body)
 }
 
 // clipSource is what a clip is cut from: a run or a timeline.
 type clipSource struct {
+	id                       string // at the API
 	scope, stream, broadcast string
 	timeline                 string // the archive's id of it; "" = the source is the run
 	run                      string
 	archives                 []string
 	growing                  bool
+	length                   time.Duration     // of a source that is growing
 	end                      position.Position // of a source that is growing: a date, or an offset from its start
 }
 
@@ -86,15 +92,21 @@ func (c clipSource) path(span position.Range) string {
 // issueClip returns the addresses of a clip, and saves their token. body may be nil.
 func (s recordingAPI) issueClip(ctx context.Context, source clipSource, body *clipBody) (*oneClip, error) {
 	asked, directory := cmp.Or(body, new(clipBody)), s.addresses.directory()
+	if asked.OffAir && source.timeline != "" {
+		return nil, problem(http.StatusBadRequest, "off_air: a timeline has only what was on the air; ask for a clip of one of its recordings")
+	}
 	span, err := asked.span(source.end, source.growing)
 	if err != nil {
 		return nil, err
 	}
-	life, err := requestedLifetime(asked.TTL, 0, clipLife)
-	if err != nil {
-		return nil, err
+	life := rights.NewLifetime(now(), cmp.Or(time.Duration(asked.TTL)*time.Second, clipLife), time.Time{})
+	t := store.Token{ID: clipTokenID(source.stream, callerOf(ctx), asked.OffAir), Scope: source.scope, Stream: source.stream, Issued: life.Issued, Expires: life.Expires}
+	t.Issuer = callerOf(ctx).keyID
+	if source.growing && (!span.To.Set || span.To.Date.After(t.Issued) || span.To.Offset > source.length) {
+		t.Shows = store.Follows
+	} else if !span.To.Set || span.To.FromEnd || span.From.FromEnd {
+		t.Shows = store.UntilReturn(source.id)
 	}
-	t := store.Token{ID: clipTokenID(source.stream, callerOf(ctx)), Scope: source.scope, Stream: source.stream, Issued: life.issued, Expires: life.expires}
 	jwt, err := s.signClip(t, source.path(span))
 	if err != nil {
 		return nil, err
@@ -117,9 +129,12 @@ func (s recordingAPI) issueClip(ctx context.Context, source clipSource, body *cl
 			query.Set(name, value)
 		}
 	}
+	if asked.OffAir {
+		query.Set("off_air", "1")
+	}
 	address += "?" + query.Encode()
 	out := apitypes.Clip{URL: address, Download: address + "&download=1", Files: address + "&list=1", TokenID: t.ID, ExpiresAt: t.Expires.Unix()}
-	if span == (position.Range{}) { // a playlist cannot be held to a range
+	if span == (position.Range{}) && !asked.OffAir { // a playlist cannot be held to a range, and has only what was on the air
 		out.HLS = directory.HLS(replay.Prefix(source.broadcast)+"/"+playlist, jwt)
 	}
 	if err := promise(ctx, &oneClip{out}); err != nil {
@@ -144,7 +159,7 @@ func (b *clipBody) span(end position.Position, live bool) (r position.Range, err
 		}
 		return p, nil
 	}
-	if live && b.To == "" && strings.HasPrefix(strings.TrimSpace(b.From), "-") { // "the last five minutes" end now
+	if live && b.To == "" && !b.Follow {
 		b.To = "-0"
 	}
 	r.From, err = read("from", &b.From)
@@ -159,8 +174,11 @@ func (b *clipBody) span(end position.Position, live bool) (r position.Range, err
 }
 
 // clipTokenID returns a new id for the token of a clip. stream is "" for a recording that belongs to its account.
-func clipTokenID(stream string, by caller) string {
+func clipTokenID(stream string, by caller, offAir bool) string {
 	random := access.NewID("")
+	if offAir {
+		random = tokenid.WithOffAir(random)
+	}
 	if by.scope == "" {
 		random = tokenid.ForOperator(random)
 	}

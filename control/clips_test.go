@@ -33,7 +33,7 @@ func TestClipTokensAreListedAndWithdrawn(t *testing.T) {
 	clip := func(body string) apitypes.Clip {
 		return read[apitypes.Clip](i.call("POST", "/v1/recordings/rc_a/clip", key, body).want(200))
 	}
-	whole, part := clip(""), clip(`{"from":"2","to":"4"}`)
+	whole, part := clip(`{"follow":true}`), clip(`{"from":"2","to":"4"}`)
 	if whole.HLS == "" || part.HLS != "" {
 		t.Errorf("playlists: %q of the whole, %q of a part", whole.HLS, part.HLS)
 	}

@@ -27,6 +27,7 @@ const (
 	codeSeatEnded     code = "seat_ended"
 	codeSeatUnknown   code = "seat_unknown"
 	codeCrowded       code = "waiting_room_full"
+	codeSeatsTaken    code = "seats_taken"
 	codeNoSuchCall    code = "no_such_call"
 	codeNotConfigured code = "not_configured"
 	codeNotLive       code = "not_live"

@@ -37,21 +37,21 @@ type conditionWatcher struct {
 	own    condition.Set
 	shared atomic.Pointer[time.Time] // when the reports of other instances were last read; nil = never
 
-	untranscoded services.Untranscoded // used only by followTranscoding
-	transcoding  condition.Set         // what that has found
+	untranscoded services.Untranscoded // used only by followStreams
+	streams      condition.Set         // what that has found
 }
 
 // parts returns the last reports of all parts.
 func (w *conditionWatcher) parts(now time.Time) []fleet.Part {
 	s := w.services
-	return slices.Concat(s.tracker.Parts(now), s.registry.States(now).Parts(), []fleet.Part{{Report: w.transcoding.Report(now)}})
+	return slices.Concat(s.tracker.Parts(now), s.registry.States(now).Parts(), []fleet.Part{{Report: w.streams.Report(now)}})
 }
 
 // watchConditions runs the watcher and the check of this instance, until ctx ends.
 func (s *Server) watchConditions(ctx context.Context) error {
 	g, ctx := errgroup.WithContext(ctx)
 	w := s.conditions
-	for _, run := range []func(context.Context) error{w.judge, w.share, w.followTranscoding, w.saveReached, s.checkSelf} {
+	for _, run := range []func(context.Context) error{w.judge, w.share, w.followStreams, w.saveReached, s.checkSelf} {
 		g.Go(func() error { return run(ctx) })
 	}
 	return g.Wait()
@@ -113,22 +113,23 @@ func (w *conditionWatcher) exchange(ctx context.Context) error {
 	return err
 }
 
-// followTranscoding looks for live streams that no transcoder can take, until ctx ends.
-func (w *conditionWatcher) followTranscoding(ctx context.Context) error {
+// followStreams looks for live streams that no transcoder can take, until ctx ends.
+func (w *conditionWatcher) followStreams(ctx context.Context) error {
 	s := w.services
 	for range timing.Ticks(ctx, hostPeriod) {
 		if !s.docs.Up() {
 			continue
 		}
+		w.noteUnconfirmed()
 		states := s.registry.States(time.Now())
 		live, err := w.liveTranscoded(ctx, states)
 		if err != nil { // the poll of the store reports that
 			continue
 		}
 		if paths := w.untranscoded.Review(time.Now(), states, live); len(paths) > 0 {
-			w.transcoding.Raise(condition.TranscodeMissing, "", firstOf(paths))
+			w.streams.Raise(condition.TranscodeMissing, "", firstOf(paths))
 		} else {
-			w.transcoding.Clear(condition.TranscodeMissing, "")
+			w.streams.Clear(condition.TranscodeMissing, "")
 		}
 	}
 	return context.Cause(ctx)

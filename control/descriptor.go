@@ -1,6 +1,7 @@
 package control
 
 import (
+	"cmp"
 	"context"
 	"encoding/json"
 	"net/http"
@@ -24,7 +25,7 @@ type Descriptor struct {
 	Token           string            `json:"token" doc:"JWT for the relay"`
 	TokenID         string            `json:"token_id"`
 	ExpiresAt       int64             `json:"expires_at" doc:"expiry of the token, in Unix seconds"`
-	EndsAt          int64             `json:"ends_at,omitempty" doc:"the time that no renewal passes, in Unix seconds; absent = there is none"`
+	EndsAt          int64             `json:"ends_at,omitempty" doc:"the time that no renewal passes, in Unix seconds; absent = the viewer is anonymous"`
 	Relays          []selection.Relay `json:"relays" nullable:"false" doc:"relays to watch from, in the order to try them"`
 	Ahead           int               `json:"ahead,omitempty" doc:"number of relays to connect to at once; the others are for when these fail; absent = all"`
 	RelayCertSHA256 string            `json:"relay_cert_sha256,omitempty" doc:"SHA-256 fingerprints of certificates to trust, in hex, separated by commas"`
@@ -68,13 +69,14 @@ func (s *seated) UnmarshalJSON(doc []byte) error {
 
 // viewerTerms are what a viewer's token gets beyond the settings of its stream.
 type viewerTerms struct {
-	lifetime
-	rewind bool // it may rewind, although the stream's other viewers may not
+	rights.Lifetime
+	rewind bool   // it may rewind, although the stream's other viewers may not
+	show   string // that it is granted by name, see [tokenid.WithShow]
 }
 
 // viewerTokenID returns a new id for a token of a seat.
-func viewerTokenID(known *agentdocs.Snapshot, stream, subject string, terms viewerTerms) string {
-	random := tokenid.WithEnd(access.NewID(""), terms.end)
+func viewerTokenID(known *agentdocs.Snapshot, scope, stream, subject string, terms viewerTerms) string {
+	random := tokenid.WithShow(tokenid.WithEnd(access.NewID(""), terms.End), terms.show)
 	if terms.rewind {
 		random = tokenid.WithRewind(random)
 	}
@@ -82,7 +84,7 @@ func viewerTokenID(known *agentdocs.Snapshot, stream, subject string, terms view
 		random = tokenid.WithoutHLS(random)
 	}
 	id := tokenid.New(stream, random)
-	if known.OneViewer(stream) {
+	if known.OneViewer(scope, stream) {
 		return tokenid.ForOneViewer(id, stream, subject)
 	}
 	return id
@@ -127,8 +129,14 @@ func (s signer) sign(t store.Token, v store.Stream) (string, error) {
 		claims.Publish = token.Patterns{below}
 	} else {
 		claims.Subscribe = token.Patterns{below}
+		if tokenid.Anonymous(t.Subject) { // see rights.SpanStart
+			claims.NotBefore = rights.Opening(v.PublicSince)
+		} else if t.Since.Unix() < t.Issued.Unix() {
+			claims.NotBefore = t.Since
+		}
 		rewinds := v.Rewind && (!v.Restricted || !tokenid.Anonymous(t.Subject)) // see rights.WithPublicRecordings
-		if recordings, err := rights.Rewind(below); rewinds && err == nil {     // else the name is too deep to have any
+		rewinds = rewinds || tokenid.Show(t.ID) != ""
+		if recordings, err := rights.Rewind(below); rewinds && err == nil { // else the name is too deep to have any
 			claims.Subscribe = append(claims.Subscribe, recordings)
 		}
 	}
@@ -155,7 +163,13 @@ func (s viewerAPI) describe(at selection.Viewer, t store.Token, v store.Stream, 
 
 // seat gives a viewer a seat, or a place in the waiting room.
 func (s viewerAPI) seat(ctx context.Context, at selection.Viewer, v store.Stream, subject string, terms viewerTerms, ticket string) (*seated, error) {
-	t := store.Token{Subject: subject, Anonymous: callerOf(ctx).anonymous(), Issued: terms.issued, Expires: terms.expires}
+	t := store.Token{Subject: subject, Anonymous: callerOf(ctx).anonymous(), Issued: terms.Issued, Expires: terms.Expires}
+	if !t.Anonymous {
+		t.Issuer, t.Since, t.Shows = callerOf(ctx).keyID, t.Issued.Truncate(time.Second), terms.show
+	}
+	if terms.rewind {
+		t.Shows = cmp.Or(t.Shows, store.LiveShows)
+	}
 	known := s.docs.Snapshot()
 	if known == nil {
 		return nil, errNotReady
@@ -178,7 +192,7 @@ func (s viewerAPI) seat(ctx context.Context, at selection.Viewer, v store.Stream
 	if ticket == "" {
 		ticket = newTicket(ctx)
 	}
-	t.ID, t.Scope, t.Stream = viewerTokenID(known, v.ID, t.Subject, terms), v.Scope, v.ID
+	t.ID, t.Scope, t.Stream = viewerTokenID(known, v.Scope, v.ID, t.Subject, terms), v.Scope, v.ID
 	var out *seated
 	describe := func(place store.Place) (err error) {
 		t, v := t, v

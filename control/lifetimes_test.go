@@ -49,40 +49,25 @@ func TestNoRenewalPassesTheEnd(t *testing.T) {
 	}
 }
 
-func TestRenewedLifetime(t *testing.T) {
-	issued := now().Add(-20 * time.Second)
-	expires, publishes := issued.Add(30*time.Second), token.Scope{Publish: token.Patterns{token.Everything}}
-	ending := tokenid.New("st_0123456789abcdef", tokenid.WithEnd("x", issued.Add(time.Hour)))
-	for name, c := range map[string]struct {
-		old  token.Claims
-		want time.Duration // 0 = it expires with the old one
-	}{
-		"a viewer without an end":    {token.Claims{ID: "x"}, 10 * time.Minute},
-		"a viewer with an end":       {token.Claims{ID: ending}, 30 * time.Second},
-		"a publisher without an end": {token.Claims{ID: "x", Scope: publishes}, 0},
-		"a publisher with an end":    {token.Claims{ID: ending, Scope: publishes}, 30 * time.Second},
-	} {
-		c.old.IssuedAt, c.old.Expires = issued, expires
-		got := renewedLifetime(c.old, 10*time.Minute)
-		want := expires
-		if c.want != 0 {
-			want = got.issued.Add(c.want)
-		}
-		if !got.expires.Equal(want) {
-			t.Errorf("%s: expires at %v, want %v", name, got.expires, want)
-		}
-	}
-}
-
-func TestTokenWithoutAnEndIsWarnedOf(t *testing.T) {
+func TestEveryTicketHasAnEnd(t *testing.T) {
 	i := start(t, settings(t))
 	_, key := i.account()
-	d := i.renewed(i.issue("viewer", key, i.stream(key, `{"namespace":"cam"}`), `,"ttl_s":60`))
-	if left := time.Until(time.Unix(d.ExpiresAt, 0)); left < 5*time.Minute || d.EndsAt != 0 {
-		t.Errorf("the renewal lasts %v and ends at %d; want token_ttl and no end", left, d.EndsAt)
-	}
-	if !strings.Contains(i.log.String(), "send ends_at too") {
-		t.Error("the log has no warning")
+	stream := i.stream(key, `{"namespace":"cam"}`)
+	const day, month = 24 * 3600, 30 * 24 * 3600
+	for fields, want := range map[string]struct{ expires, ends int64 }{
+		``:            {600, day},
+		`,"ttl_s":60`: {60, 60},
+		fmt.Sprintf(`,"ends_at":%d`, time.Now().Unix()+month):            {month, month},
+		fmt.Sprintf(`,"ttl_s":60,"ends_at":%d`, time.Now().Unix()+month): {60, month},
+	} {
+		asked := time.Now().Unix()
+		first := i.issue("viewer", key, stream, fields)
+		if expires, ends := first.ExpiresAt-asked, first.EndsAt-asked; max(expires-want.expires, want.expires-expires, ends-want.ends, want.ends-ends) > 10 {
+			t.Errorf("{%s} expires after %d s and ends after %d s, want %v", fields, expires, ends, want)
+		}
+		if next := i.renewed(first); next.EndsAt != first.EndsAt || next.ExpiresAt > first.EndsAt || next.TokenID != first.TokenID {
+			t.Errorf("{%s} was %+v, and is renewed as %+v", fields, first, next)
+		}
 	}
 }
 

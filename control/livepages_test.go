@@ -127,7 +127,7 @@ func TestLinkFromThePage(t *testing.T) {
 		for _, form := range []string{private + "&valid=169h", private + "&valid=soon", private + "&valid=1h&subject=" + strings.Repeat("a", 129), limited + "&valid=1h"} {
 			create("stream=" + form).want(409)
 		}
-		create("valid=1h&stream=" + i.stream(key, `{"namespace":"seated","seats":1}`)).reads("also ends 30 s after its viewer has left")
+		create("valid=1h&stream=" + i.stream(key, `{"namespace":"seated","seats":1}`)).reads("seats while its viewer watches")
 		page := create("valid=168h&subject=ann&stream=" + private).lacks(apitypes.TokenPlaceholder)
 		token := page.finds(`id="link">https://live.example/watch/` + private + `#token=([^<]*)<`)
 		page.reads("Link for ann", "until 8 Jan 00:00:00", "https://hls.example/t/"+token, "https://live.example/play/bundle/moq-player.js", token)

@@ -94,7 +94,7 @@ func (s *rewinderWatcher) unchecked(known *agentdocs.Snapshot) (ids []string) {
 		if s.checked[id] || !slices.ContainsFunc(nodes, func(node string) bool { return members[node] }) {
 			return
 		}
-		if !tokenid.IsPublisher(id) && !tokenid.IsClip(id) && (rewound[tokenid.Stream(id)] || tokenid.HasRewind(id)) {
+		if !tokenid.IsPublisher(id) && !tokenid.IsClip(id) && (rewound[tokenid.Stream(id)] || tokenid.HasRewind(id) || tokenid.Show(id) != "") {
 			s.checked[id], ids = true, append(ids, id)
 		}
 	})

@@ -9,6 +9,7 @@ import (
 	"github.com/moqmesh/moqmesh/control/internal/accountuse"
 	"github.com/moqmesh/moqmesh/control/internal/store"
 	"github.com/moqmesh/moqmesh/internal/controlapi/tokenid"
+	"github.com/moqmesh/moqmesh/internal/rights"
 	"github.com/moqmesh/moqmesh/internal/thumbnail"
 	"github.com/moqmesh/moqmesh/token"
 )
@@ -43,8 +44,8 @@ func (d *streamDesk) Thumbnail(ctx context.Context, stream string) string {
 	if !d.IsAccount(ctx) {
 		holder = tokenid.ForOperator(holder)
 	}
-	life, path := newLifetime(thumbnailLife, time.Time{}), token.Join(r.Scope, r.Namespace)
-	t := store.Token{ID: tokenid.New(r.Stream, tokenid.ForClip(holder)), Scope: r.Scope, Issued: life.issued, Expires: life.expires}
+	life, path := rights.NewLifetime(now(), thumbnailLife, time.Time{}), token.Join(r.Scope, r.Namespace)
+	t := store.Token{ID: tokenid.New(r.Stream, tokenid.ForClip(holder)), Scope: r.Scope, Issued: life.Issued, Expires: life.Expires}
 	signed, err := d.recordings.signClip(t, thumbnail.Path(path))
 	if err != nil { // the account is suspended, or the name too long to have a thumbnail
 		return ""

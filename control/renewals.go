@@ -85,6 +85,12 @@ func (s viewerAPI) renew(ctx context.Context, t store.Token) (store.Stream, stor
 			v, fresh, err = renew(ctx, c.tokenID, t)
 		}
 	}
+	if errors.Is(err, store.ErrLeft) {
+		if err := s.returnToSeat(ctx, v, c.tokenID, c.claims.Subject, true); err != nil {
+			return v, t, err
+		}
+		v, fresh, err = renew(ctx, c.tokenID, t)
+	}
 	if store.Failed(err) {
 		return s.renewOffline(ctx, t, err)
 	}
@@ -102,13 +108,18 @@ func (s viewerAPI) renewOffline(ctx context.Context, t store.Token, failure erro
 	if store.Anonymous(c.claims.Subject) && !r.Public {
 		return v, t, store.ErrEnded
 	}
-	v = store.Stream{ID: r.Stream, Scope: r.Scope, Namespace: r.Namespace, Rewind: r.Rewind, Region: r.Region, Restricted: r.Restricted}
+	v = store.Stream{ID: r.Stream, Scope: r.Scope, Namespace: r.Namespace, Rewind: r.Rewind, Region: r.Region, Restricted: r.Restricted, PublicSince: r.PublicSince}
 	t.ID, t.Scope, t.Stream, t.Subject = c.tokenID, r.Scope, r.Stream, c.claims.Subject
 	if t.Publisher { // it has no seat whose turn could end
 		s.renewals.add(t.ID, t.Expires)
 		return v, t, nil
 	}
 	ends, err := s.store.TurnEnds(ctx, t.Stream, t.Subject)
+	if errors.Is(err, store.ErrNotFound) {
+		if left, err := s.store.Unseated(ctx, t.Issued, []string{t.ID}); err != nil || len(left) > 0 {
+			return v, t, failure // it needs a seat, and the store gives none now
+		}
+	}
 	switch {
 	case errors.Is(err, store.ErrNotFound), err == nil && ends != nil && !t.Issued.Before(*ends):
 		return v, t, store.ErrEnded

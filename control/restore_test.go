@@ -54,6 +54,8 @@ func TestAfterARestore(t *testing.T) {
 
 	cfg.Store = restored(t, backup.Bytes())
 	i = start(t, cfg)
+	admit(stream).want(404) // nothing says that it has stayed public
+	i.call("PATCH", "/v1/streams/"+stream, key, `{"public":true}`).want(200)
 	lost := i.call("POST", "/v1/tokens/refresh", after.Token, "").want(401)
 	if !strings.Contains(lost.body, "take another one") || lost.header.Get("WWW-Authenticate") != "Bearer" {
 		t.Errorf("a viewer who came later is told %s %v", lost.body, lost.header)

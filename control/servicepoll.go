@@ -171,7 +171,7 @@ func limitsChecksum(kind string, limits apitypes.AccountLimits, known *agentdocs
 }
 
 func publicRules(known *agentdocs.Snapshot) *apitypes.PublicRules {
-	return &apitypes.PublicRules{Rev: known.Revisions.Routes, Streams: known.PublicStreams(), NoHLS: known.StreamsWithoutHLS()}
+	return &apitypes.PublicRules{Rev: known.Revisions.Routes, Streams: known.PublicStreams(), Since: known.PublicSince(), NoHLS: known.StreamsWithoutHLS()}
 }
 
 func transcodeRules(known *agentdocs.Snapshot) *apitypes.TranscodeRules {

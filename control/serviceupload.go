@@ -3,6 +3,7 @@ package control
 import (
 	"context"
 	"encoding/json"
+	"log/slog"
 	"net/http"
 	"time"
 
@@ -15,9 +16,10 @@ const maxUploadBody = 16 << 20
 
 // uploadAPI stores what services upload.
 type uploadAPI struct {
-	usage     *usageAPI
-	inventory store.Inventory
-	evidence  evidenceAPI
+	usage    *usageAPI
+	store    *store.Store
+	log      *slog.Logger
+	evidence evidenceAPI
 }
 
 type serviceUpload struct {
@@ -36,7 +38,7 @@ func (s uploadAPI) upload(ctx context.Context, in *serviceUpload) (*uploadReceip
 		}
 	}
 	if inventory := in.Body.Inventory; inventory != nil {
-		orders, err := s.inventory.Report(ctx, now(), inventory.Archive, inventory.Report)
+		orders, err := takeInventory(ctx, s.store, s.log, inventory.Archive, inventory.Report)
 		if err != nil {
 			return nil, err
 		}

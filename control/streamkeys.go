@@ -48,7 +48,7 @@ func (s streamAPI) addStreamKey(ctx context.Context, in *newStreamKey) (*madeStr
 	}
 	err = s.limits.AddStreamKey(ctx, v.Scope, store.StreamKey{
 		ID: out.Body.ID, Stream: v.ID, Name: out.Body.Name,
-		SecretHash: access.Hash(out.Body.Key), Created: out.Body.Created,
+		SecretHash: access.Hash(out.Body.Key), Created: out.Body.Created, Issuer: callerOf(ctx).keyID,
 	})
 	if err != nil {
 		return nil, err

@@ -36,6 +36,7 @@ func (s streamAPI) showStream(ctx context.Context, v store.Stream) Stream {
 
 func (s streamAPI) showStreamWith(ctx context.Context, v store.Stream, d services.Directory) Stream {
 	out := Stream{ID: v.ID, Namespace: v.Namespace, Seats: v.Seats, Public: v.Public, Protected: v.Protected, OneViewer: v.OneViewer, Created: v.Created}
+	out.SharedSeats, out.Unconfirmed = v.SharedSeats, v.Unconfirmed
 	out.Record, out.Rewind, out.Transcode = v.Record, v.Rewind, v.Transcode
 	out.Region, out.RegionIgnored = v.Region, s.addresses.tracker.Fleet().IgnoresRegion(v.Region)
 	s.addresses.fill(&out, v, d)
@@ -95,18 +96,19 @@ func turn(seconds *int64) *time.Duration {
 type newStream struct {
 	Scope string `query:"scope" maxLength:"200" doc:"account that the stream is for, for operators"`
 	Body  struct {
-		Namespace string                     `json:"namespace" minLength:"1" maxLength:"1024" doc:"path of the broadcast below the account's scope, such as demo/cam"`
-		Seats     params.Limit[params.Count] `json:"seats,omitempty" doc:"how many may watch at once; null = no limit"`
-		TurnS     params.Limit[params.Turn]  `json:"turn_s,omitempty" doc:"seconds that one viewer may stay; null = no limit"`
-		Public    bool                       `json:"public,omitempty" doc:"anybody may watch"`
-		Protected bool                       `json:"protected,omitempty" doc:"relays pull it over two routes, at twice the traffic between them"`
-		OneViewer bool                       `json:"one_viewer_per_seat,omitempty" doc:"of sessions that watch from one seat, only the newest stays"`
-		Record    bool                       `json:"record,omitempty" doc:"archives record it"`
-		Rewind    bool                       `json:"rewind,omitempty" doc:"the tokens of its viewers also cover its recordings"`
-		Transcode bool                       `json:"transcode,omitempty" doc:"transcoders make smaller renditions of it, and AAC from Opus"`
-		Region    string                     `json:"region,omitempty" maxLength:"63" doc:"id of the region whose origin its publishers use; empty = home"`
-		HLSAccess string                     `json:"hls_access,omitempty" enum:"always,unless_limited,never" doc:"when its viewers get HLS, where any number can share a seat; unless_limited = not with seats or one_viewer_per_seat; default: as the API is set"`
-		WithKey   bool                       `json:"with_key,omitempty" doc:"also create a stream key, and return it with addresses that are ready to use"`
+		Namespace   string                     `json:"namespace" minLength:"1" maxLength:"1024" doc:"path of the broadcast below the account's scope, such as demo/cam"`
+		Seats       params.Limit[params.Count] `json:"seats,omitempty" doc:"how many may watch at once; null = no limit"`
+		TurnS       params.Limit[params.Turn]  `json:"turn_s,omitempty" doc:"seconds that one viewer may stay; null = no limit"`
+		Public      bool                       `json:"public,omitempty" doc:"anybody may watch"`
+		Protected   bool                       `json:"protected,omitempty" doc:"relays pull it over two routes, at twice the traffic between them"`
+		OneViewer   bool                       `json:"one_viewer_per_seat,omitempty" doc:"of sessions that watch from one seat, only the newest stays"`
+		SharedSeats bool                       `json:"shared_seats,omitempty" doc:"several viewers may watch from one seat although seats are limited"`
+		Record      bool                       `json:"record,omitempty" doc:"archives record it"`
+		Rewind      bool                       `json:"rewind,omitempty" doc:"its viewers may rewind the shows that are live while their tokens are valid, and anonymous ones its public recordings"`
+		Transcode   bool                       `json:"transcode,omitempty" doc:"transcoders make smaller renditions of it, and AAC from Opus"`
+		Region      string                     `json:"region,omitempty" maxLength:"63" doc:"id of the region whose origin its publishers use; empty = home"`
+		HLSAccess   string                     `json:"hls_access,omitempty" enum:"always,unless_limited,never" doc:"when its viewers get HLS, where any number can share a seat; unless_limited = not with seats or one_viewer_per_seat; default: as the API is set"`
+		WithKey     bool                       `json:"with_key,omitempty" doc:"also create a stream key, and return it with addresses that are ready to use"`
 	}
 }
 
@@ -126,7 +128,7 @@ func (s streamAPI) addStream(ctx context.Context, in *newStream) (*oneStream, er
 	v := store.Stream{
 		ID: access.NewID("st_"), Scope: scope, Namespace: in.Body.Namespace,
 		Seats: in.Body.Seats.Value, Turn: turn(in.Body.TurnS.Value), Public: in.Body.Public, Protected: in.Body.Protected, OneViewer: in.Body.OneViewer, Created: now(),
-		Record: in.Body.Record, Rewind: in.Body.Rewind, Transcode: in.Body.Transcode, Region: in.Body.Region, HLSAccess: in.Body.HLSAccess,
+		SharedSeats: in.Body.SharedSeats, Record: in.Body.Record, Rewind: in.Body.Rewind, Transcode: in.Body.Transcode, Region: in.Body.Region, HLSAccess: in.Body.HLSAccess,
 	}
 	if v.HLSAccess == "" && !s.hlsWithSeats {
 		v.HLSAccess = apitypes.HLSUnlessLimited
@@ -140,7 +142,7 @@ func (s streamAPI) addStream(ctx context.Context, in *newStream) (*oneStream, er
 	if in.Body.WithKey {
 		out.Key, out.KeyID = access.NewStreamKey(), access.NewID("key_")
 		out.Ingest = s.addresses.directoryNear(v.Region).Ingest(out.Key)
-		keys = append(keys, store.StreamKey{ID: out.KeyID, Stream: v.ID, SecretHash: access.Hash(out.Key), Created: v.Created})
+		keys = append(keys, store.StreamKey{ID: out.KeyID, Stream: v.ID, SecretHash: access.Hash(out.Key), Created: v.Created, Issuer: callerOf(ctx).keyID})
 	}
 	if err := promise(ctx, &oneStream{out}); err != nil {
 		return nil, err
@@ -197,16 +199,17 @@ type streamPath struct {
 type streamChange struct {
 	ID   string `path:"id" maxLength:"200"`
 	Body struct {
-		Seats     params.Limit[params.Count] `json:"seats,omitempty" doc:"how many may watch at once; null = no limit"`
-		TurnS     params.Limit[params.Turn]  `json:"turn_s,omitempty" doc:"seconds that one viewer may stay, for new seats; null = no limit"`
-		Public    *bool                      `json:"public,omitempty" doc:"anybody may watch"`
-		Protected *bool                      `json:"protected,omitempty" doc:"relays pull it over two routes, at twice the traffic between them"`
-		OneViewer *bool                      `json:"one_viewer_per_seat,omitempty" doc:"of sessions that watch from one seat, only the newest stays"`
-		Record    *bool                      `json:"record,omitempty" doc:"archives record it"`
-		Rewind    *bool                      `json:"rewind,omitempty" doc:"the tokens of its viewers also cover its recordings"`
-		Transcode *bool                      `json:"transcode,omitempty" doc:"transcoders make smaller renditions of it, and AAC from Opus"`
-		HLSAccess string                     `json:"hls_access,omitempty" enum:"always,unless_limited,never" doc:"when its viewers get HLS, where any number can share a seat; unless_limited = not with seats or one_viewer_per_seat"`
-		Region    *string                    `json:"region,omitempty" maxLength:"63" doc:"id of the region whose origin its publishers use; empty = home"`
+		Seats       params.Limit[params.Count] `json:"seats,omitempty" doc:"how many may watch at once; null = no limit"`
+		TurnS       params.Limit[params.Turn]  `json:"turn_s,omitempty" doc:"seconds that one viewer may stay, for new seats; null = no limit"`
+		Public      *bool                      `json:"public,omitempty" doc:"anybody may watch"`
+		Protected   *bool                      `json:"protected,omitempty" doc:"relays pull it over two routes, at twice the traffic between them"`
+		OneViewer   *bool                      `json:"one_viewer_per_seat,omitempty" doc:"of sessions that watch from one seat, only the newest stays"`
+		SharedSeats *bool                      `json:"shared_seats,omitempty" doc:"several viewers may watch from one seat although seats are limited"`
+		Record      *bool                      `json:"record,omitempty" doc:"archives record it"`
+		Rewind      *bool                      `json:"rewind,omitempty" doc:"its viewers may rewind the shows that are live while their tokens are valid, and anonymous ones its public recordings"`
+		Transcode   *bool                      `json:"transcode,omitempty" doc:"transcoders make smaller renditions of it, and AAC from Opus"`
+		HLSAccess   string                     `json:"hls_access,omitempty" enum:"always,unless_limited,never" doc:"when its viewers get HLS, where any number can share a seat; unless_limited = not with seats or one_viewer_per_seat"`
+		Region      *string                    `json:"region,omitempty" maxLength:"63" doc:"id of the region whose origin its publishers use; empty = home"`
 	}
 }
 
@@ -236,13 +239,16 @@ func (s streamAPI) changeStream(ctx context.Context, in *streamChange) (*oneStre
 			v.Turn = turn(in.Body.TurnS.Value)
 		}
 		if in.Body.Public != nil {
-			v.Public = *in.Body.Public
+			v.Public, v.Unconfirmed = *in.Body.Public, false
 		}
 		if in.Body.Protected != nil {
 			v.Protected = *in.Body.Protected
 		}
 		if in.Body.OneViewer != nil {
 			v.OneViewer = *in.Body.OneViewer
+		}
+		if in.Body.SharedSeats != nil {
+			v.SharedSeats = *in.Body.SharedSeats
 		}
 		if in.Body.Record != nil {
 			v.Record = *in.Body.Record

@@ -79,7 +79,7 @@ func (s *Server) endSeats(ctx context.Context, now time.Time) error {
 		}
 		absent = absent[len(some):]
 	}
-	return nil
+	return s.viewers.seatArrivals(ctx)
 }
 
 func (s *Server) bookStorage(ctx context.Context, now time.Time) error {

@@ -67,8 +67,12 @@ func (s recordingAPI) timelineClip(ctx context.Context, in *timelineClipRequest)
 		return nil, store.ErrNotFound
 	}
 	about(ctx, "timelines", in.ID)
-	source := clipSource{scope: scope, stream: t.Stream, broadcast: t.Broadcast, end: atDate(now()), growing: t.State != apitypes.TimelineEnded}
+	source := clipSource{id: in.ID, scope: scope, stream: t.Stream, broadcast: t.Broadcast, end: atDate(now()), growing: t.State != apitypes.TimelineEnded}
 	chosen := s.reachable(copies)
+	source.length = chosen.End()
+	if t.State == apitypes.TimelineLive { // its archive reports the length only now and then
+		source.length += now().Sub(t.Last)
+	}
 	// The date of the last frame would not do: an ingest of 0.4.0 may send that frame only when it has given up on its encoder.
 	if t.State == apitypes.TimelineWaiting {
 		source.end = position.Position{Set: true, Offset: chosen.End()}

@@ -89,7 +89,8 @@ func TestClipsOfTimelines(t *testing.T) {
 		{ended, `{"from":"-30"}`, "from=-30&timeline=ended", "ended.e30000000..timeline"},
 		{waiting, `{"from":"-30"}`, "from=1m30s&timeline=waiting&to=2m0s", "waiting.s90000000.s120000000.timeline"},
 		{waiting, `{"from":"-1h"}`, "from=0s&timeline=waiting&to=2m0s", "waiting.s0.s120000000.timeline"},
-		{"tl_a", "", "run=r1", "r1.hang"}, // its archive reports no timelines
+		{waiting, "", "timeline=waiting&to=2m0s", "waiting..s120000000.timeline"},
+		{"tl_a", `{"follow":true}`, "run=r1", "r1.hang"}, // its archive reports no timelines
 	} {
 		u, _ := url.Parse(read[apitypes.Clip](i.call("POST", "/v1/timelines/"+c.id+"/clip", key, c.body).want(200)).URL)
 		query := u.Query()

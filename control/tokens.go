@@ -16,6 +16,7 @@ import (
 	"github.com/moqmesh/moqmesh/control/selection"
 	"github.com/moqmesh/moqmesh/internal/controlapi/apitypes"
 	"github.com/moqmesh/moqmesh/internal/controlapi/tokenid"
+	"github.com/moqmesh/moqmesh/internal/rights"
 )
 
 // tokenAPI has the handlers for publishers' tokens, and the list of all tokens.
@@ -53,11 +54,12 @@ func (s tokenAPI) publisherToken(ctx context.Context, in *publisherRequest) (*pu
 	}
 	about(ctx, "streams", v.ID)
 	v.Region = cmp.Or(in.Body.Region, v.Region)
-	life, err := requestedLifetime(in.Body.TTL, in.Body.EndsAt, publisherLife)
+	length, end, err := requestedTerms(now(), in.Body.TTL, in.Body.EndsAt)
 	if err != nil {
 		return nil, err
 	}
-	t := newPublisher(v, life)
+	t := newPublisher(v, rights.NewLifetime(now(), cmp.Or(length, publisherLife), end))
+	t.Issuer = callerOf(ctx).keyID
 	if in.Body.Encoder != "" {
 		t.Subject = encoderMark + in.Body.Encoder
 	}
@@ -76,7 +78,7 @@ func (s tokenAPI) ingestToken(ctx context.Context, _ *nothing) (*publisherAnswer
 	if err := s.limits.AllowCall(v.Scope, true); err != nil {
 		return nil, err
 	}
-	t := newPublisher(v, newLifetime(publisherLife, time.Time{}))
+	t := newPublisher(v, rights.NewLifetime(now(), publisherLife, time.Time{}))
 	t.Subject = key.ID
 	return s.publish(ctx, v, t, func(ctx context.Context, t store.Token) (store.Token, error) {
 		err := s.limits.AddPublisher(ctx, v.Scope, func() (err error) {
@@ -95,9 +97,9 @@ func withdrawn(err error) error {
 	return err
 }
 
-func newPublisher(v store.Stream, life lifetime) store.Token {
-	id := tokenid.New(v.ID, tokenid.ForPublisher(tokenid.WithEnd(access.NewID(""), life.end)))
-	return store.Token{ID: id, Scope: v.Scope, Stream: v.ID, Publisher: true, Issued: life.issued, Expires: life.expires}
+func newPublisher(v store.Stream, life rights.Lifetime) store.Token {
+	id := tokenid.New(v.ID, tokenid.ForPublisher(tokenid.WithEnd(access.NewID(""), life.End)))
+	return store.Token{ID: id, Scope: v.Scope, Stream: v.ID, Publisher: true, Issued: life.Issued, Expires: life.Expires}
 }
 
 // publish saves a publisher's token and returns what its holder needs. In calls that take no
@@ -148,7 +150,7 @@ func (s tokenAPI) describe(v store.Stream, t store.Token) (*publisherAnswer, err
 		out.Body.URLs = append(out.Body.URLs, r.URL+v.Scope)
 	}
 	out.Body.Token, out.Body.TokenID, out.Body.ExpiresAt = signed, t.ID, t.Expires.Unix()
-	out.Body.EndsAt = finalEnd(t.ID, true, t.Expires).Unix()
+	out.Body.EndsAt = rights.FinalEnd(t.ID, true, t.Expires).Unix()
 	out.Body.RelayCertSHA256 = s.pins.Of(append([]selection.Relay{origins.One}, origins.All...)...)
 	return out, nil
 }

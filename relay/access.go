@@ -21,6 +21,9 @@ func (r *Relay) access(g auth.Grant, setup lite.Setup) session.Access {
 		Peer:          g.Peer,
 		Subscriptions: &r.sessions.Subscriptions,
 	}
+	if c := g.Credential(); !c.LiveSince().IsZero() { // a renewal has the same
+		a.Since = c.GroupsSince
+	}
 	if g.Lease.Renews() { // the rights may grow, also in a direction in which there are none yet
 		a.Publish, a.Subscribe, a.Widened = g.Lease.MayPublish, g.Lease.MaySubscribe, g.Lease.Widened
 		a.NoPublish, a.NoSubscribe = setup.Role == lite.RoleSubscriber, setup.Role == lite.RolePublisher

@@ -38,6 +38,12 @@ func (r *Relay) newAuth(cfg conf.Relay) (*auth.Authorizer, error) {
 	return auth.New(a)
 }
 
+// useAuth puts an authorizer in force.
+func (r *Relay) useAuth(a *auth.Authorizer) {
+	r.authSince.Store(new(time.Now().Add(time.Second))) // first, and for a session that begins before the next line
+	r.auth.Store(a)
+}
+
 // authorize decides what a session may do.
 func (r *Relay) authorize(ctx context.Context, asked auth.Request) (auth.Grant, error) {
 	if r.ownAuth == nil {
@@ -140,7 +146,7 @@ func (s *scopes) follow(ctx context.Context, open *sessions.Table) {
 func (s *scopes) apply(open *sessions.Table) {
 	file := s.get()
 	open.CloseTokens(s.closed)
-	open.ApplyBoundaries(func(scope string) bool { return !rights.SameBoundaries(s.applied, file, scope) })
+	open.ApplyChanges(rights.Compare(s.applied, file))
 	if !rights.SameForMembers(s.applied, file) {
 		s.memberRights.raise()
 	}

@@ -35,6 +35,8 @@ type credential struct {
 	limit     *rate.Limiter // of new tokens
 	verifying chan struct{} // full while a token is verified, so that grants are replaced one at a time
 
+	checked grounds // on which the session was last found to hold; only keepRechecking uses it after init
+
 	mu      sync.Mutex  // guards what follows, and is held while the grant is replaced
 	token   string      // the session's; "" = its grant does not come from a token
 	expiry  *time.Timer // nil until the session has a grant that expires
@@ -45,6 +47,9 @@ type credential struct {
 func (c *credential) init(r *Relay, s *sessions.Session, asked auth.Request, g auth.Grant) {
 	c.relay, c.session, c.request = r, s, asked
 	c.token = r.decidingToken(asked, g)
+	if s.Started.After(*r.authSince.Load()) { // otherwise earlier rules may have decided
+		c.checked.rules = r.auth.Load()
+	}
 	if c.token != "" {
 		c.limit, c.verifying = rate.NewLimiter(rate.Every(tokenInterval), tokenBurst), make(chan struct{}, 1)
 	}
@@ -90,12 +95,17 @@ func (c *credential) Expires() time.Time {
 	return time.Time{}
 }
 
-// watchExpiry closes the session when its current grant expires, until stop is called.
-func (c *credential) watchExpiry() (stop func()) {
+// watch closes the session when its current grant expires or would no longer be given, until stop is called.
+func (c *credential) watch() (stop func()) {
 	c.mu.Lock()
 	defer c.mu.Unlock()
 	c.scheduleExpiryLocked()
+	forget := func() {}
+	if c.relay.ownAuth == nil && c.session.Status().Grant.Lease == nil { // those end their sessions themselves
+		forget = c.relay.credentials.add(c)
+	}
 	return func() {
+		forget()
 		c.mu.Lock()
 		defer c.mu.Unlock()
 		c.cancelExpiryLocked()
@@ -185,11 +195,7 @@ func (c *credential) verify(ctx context.Context, next string) (auth.Grant, error
 	if st.Grant.Lease != nil {
 		return auth.Grant{}, refuseToken(renewal.CodeUnsupported, "the service at auth.url decides how long the session lasts")
 	}
-	asked := c.request
-	query, _ := url.ParseQuery(asked.Query) // as in decidingToken
-	query.Set("jwt", next)
-	asked.Query, asked.Token = query.Encode(), next
-	g, err := c.relay.authorize(ctx, asked)
+	g, err := c.relay.authorize(ctx, replaceToken(c.request, next))
 	if err != nil {
 		return auth.Grant{}, err
 	}
@@ -201,6 +207,14 @@ func (c *credential) verify(ctx context.Context, next string) (auth.Grant, error
 		return auth.Grant{}, refuseToken(renewal.CodeMismatch, "%w", err)
 	}
 	return g, nil
+}
+
+// replaceToken returns a request with another token.
+func replaceToken(asked auth.Request, next string) auth.Request {
+	query, _ := url.ParseQuery(asked.Query) // as in decidingToken
+	query.Set("jwt", next)
+	asked.Query, asked.Token = query.Encode(), next
+	return asked
 }
 
 // replace puts the grant of a new token in force.

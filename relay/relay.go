@@ -60,21 +60,23 @@ type Relay struct {
 	versions protocol.Versions // that listeners offer
 	started  time.Time
 
-	origin   *moq.Origin
-	cache    *moq.Cache
-	memory   func() (proc.Memory, error) // limits the cache
-	heap     func() proc.Heap            // other users of that memory
-	acme     *acme.Manager               // of listen.tls.acme
-	certs    *certs.Store                // nil without a QUIC listener
-	webCerts *certs.Store                // nil without web.https
-	dials    *certs.Client
-	auth     atomic.Pointer[auth.Authorizer]
-	ownAuth  func(context.Context, auth.Request) (auth.Grant, error) // of Options; nil = auth decides
-	tally    *auth.Tally                                             // of the service at auth.url
-	scopes   scopes
-	closings closings
-	sessions *sessions.Table
-	accounts *accounts.Table
+	origin      *moq.Origin
+	cache       *moq.Cache
+	memory      func() (proc.Memory, error) // limits the cache
+	heap        func() proc.Heap            // other users of that memory
+	acme        *acme.Manager               // of listen.tls.acme
+	certs       *certs.Store                // nil without a QUIC listener
+	webCerts    *certs.Store                // nil without web.https
+	dials       *certs.Client
+	auth        atomic.Pointer[auth.Authorizer]
+	authSince   atomic.Pointer[time.Time] // when auth was stored
+	credentials openCredentials
+	ownAuth     func(context.Context, auth.Request) (auth.Grant, error) // of Options; nil = auth decides
+	tally       *auth.Tally                                             // of the service at auth.url
+	scopes      scopes
+	closings    closings
+	sessions    *sessions.Table
+	accounts    *accounts.Table
 
 	linkSubscriptions session.Slots // of all peers together, as the memory allows
 	ops               *ops.Relay    // nil before Listen
@@ -142,7 +144,7 @@ func New(cfg conf.Relay, opts Options) (*Relay, error) {
 	file, scopeErr := openScopes(ctx, cfg.Auth.ScopeFile, r.log)
 	r.scopes.file.Store(file)
 	authorizer, authErr := r.newAuth(cfg)
-	r.auth.Store(authorizer)
+	r.useAuth(authorizer)
 	return r, errors.Join(err, scopeErr, authErr)
 }
 
@@ -198,6 +200,7 @@ type task struct {
 func (r *Relay) tasks() []task {
 	all := []task{
 		{"scope file", func(ctx context.Context) error { return r.scopes.keep(ctx, r.sessions) }},
+		{"open sessions' rights", r.keepRechecking},
 		{"client certificates", r.dials.Run},
 		{"credential expiry", r.ops.Expiry().Run},
 		{"certificates of the authority", r.acme.Run},

@@ -11,7 +11,7 @@ import (
 
 // Reload applies the settings that can change while the relay runs, all or none, and logs those that
 // need a restart. New certificates, authorities and keys are read first; if anything is wrong,
-// everything stays as it is. Open sessions stay.
+// everything stays as it is. Open sessions stay, unless the new settings would not give them their rights.
 func (r *Relay) Reload(next conf.Relay) error {
 	r.reloading.Lock()
 	defer r.reloading.Unlock()
@@ -75,7 +75,7 @@ func (r *Relay) prepare(running, next conf.Relay) (commit func(), err error) {
 	}
 	if differ(next.Access(), running.Access()) || next.Auth.ScopeFile != running.Auth.ScopeFile {
 		authorizer, err := r.newAuth(next)
-		add(func() { r.auth.Store(authorizer) }, err)
+		add(func() { r.useAuth(authorizer) }, err)
 	}
 	if differ(next.Cluster.Connect, running.Cluster.Connect) {
 		static, err := staticPeers(next, r.log)

@@ -49,11 +49,13 @@ func TestAnotherPeerInsteadOfTheServingOne(t *testing.T) {
 // A reload changes what it says, and leaves alone what plays.
 func TestReloadDuringPlayback(t *testing.T) {
 	n := start(t)
-	w := dial(t, n.url("moqt", "/")).publish(t, "x", "video")
-	viewer := dial(t, n.url("https", "/"))
+	w := dial(t, n.url("moqt", "/x")).publish(t, "", "video")
+	viewer := dial(t, n.url("https", "/"), as(lite.RoleSubscriber))
 	s := viewer.view(t, "x", "video")
 	for i, change := range []edit{
-		func(c *conf.Relay) { c.Auth = conf.Auth{PublicSubscribe: conf.Rules{"**"}} },
+		func(c *conf.Relay) {
+			c.Auth = conf.Auth{PublicSubscribe: conf.Rules{"**"}, PublicPublish: conf.Rules{"x/**"}}
+		},
 		func(c *conf.Relay) { c.Limits.Sessions = 3 },
 		func(c *conf.Relay) { c.Cache.Capacity.Bytes = 1 << 20 },
 		func(c *conf.Relay) { c.Log.Level = "warn" },
@@ -68,7 +70,7 @@ func TestReloadDuringPlayback(t *testing.T) {
 	n.logged(t, `msg="configuration changed" key=auth.public_subscribe`, `msg="configuration changed" key=limits.sessions`,
 		`msg="configuration changed" key=cache.capacity`, `msg="configuration changed" key=log.level`,
 		`msg="configuration change needs a restart" key=listen.bind`)
-	mustRefuse(t, n, "moqt", "/", "role-not-granted", as(lite.RolePublisher)) // by the new rules
+	mustRefuse(t, n, "moqt", "/y", "role-not-granted", as(lite.RolePublisher)) // by the new rules
 	n.settled(t, 2)
 	dial(t, n.url("moqt", "/"))
 	n.settled(t, 3)

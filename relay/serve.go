@@ -149,7 +149,7 @@ func (r *Relay) runSession(ctx context.Context, s *sessions.Session, j *joining)
 	if g.Lease != nil {
 		defer keepLease(ctx, s, e, g.Lease)()
 	} else {
-		defer j.credential.watchExpiry()()
+		defer j.credential.watch()()
 	}
 	access, leave, err := r.begin(s, j)
 	if err != nil {

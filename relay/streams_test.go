@@ -8,6 +8,7 @@ import (
 	"testing"
 	"time"
 
+	"github.com/moqmesh/moqmesh/internal/controlapi/tokenid"
 	"github.com/moqmesh/moqmesh/moq"
 	"github.com/moqmesh/moqmesh/moq/session"
 	"github.com/moqmesh/moqmesh/token"
@@ -31,7 +32,9 @@ func (s streamSite) set(account token.Account) {
 }
 
 // tokenOf returns the id of the token that query makes.
-func tokenOf(stream string) string { return "0123456789abcdef." + stream }
+func tokenOf(stream string) string {
+	return "0123456789abcdef." + tokenid.WithShow(stream, tokenid.AllShows)
+}
 
 // query has a token to publish, watch and rewind a stream.
 func (s streamSite) query(stream string) string {

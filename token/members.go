@@ -61,4 +61,6 @@ type MemberReplay struct {
 	Stream string `json:"stream"` // its id
 	// Anonymous limits members to what anonymous viewers may watch; see [Account.PublicRecordings].
 	Anonymous bool `json:"anonymous,omitempty"`
+	// AlsoAnonymous: there are anonymous viewers at members beside those with tickets.
+	AlsoAnonymous bool `json:"also_anonymous,omitempty"`
 }

@@ -58,10 +58,33 @@ type Account struct {
 	PublicRecordings map[string][]string `json:"public_recordings,omitempty"`
 	// MemberReplays has the streams whose replays the relays in [ScopeFile.Members] may carry, by name.
 	MemberReplays map[string]MemberReplay `json:"member_replays,omitempty"`
+	// OneViewer: each seat of all the account's streams is for one viewer.
+	OneViewer bool `json:"one_viewer,omitempty"`
+	// Streams has the facts about streams that narrow what their tokens say, by id. Most streams need no entry.
+	Streams map[string]Stream `json:"streams,omitempty"`
 	// MaxBroadcasts is how many broadcasts the account may publish at one relay; nil = the relay's default.
 	MaxBroadcasts *int64 `json:"max_broadcasts,omitempty"`
 	// MaxPublishBPS is how many bits per second its publishers together may send to one relay; nil = no limit.
 	MaxPublishBPS *int64 `json:"max_publish_bps,omitempty"`
+}
+
+// Stream is what decides about the viewers of one stream, together with their tokens.
+type Stream struct {
+	// OneViewer: each seat is for one viewer.
+	OneViewer bool `json:"one_viewer,omitempty"`
+	// ClosedUntil and ClosedToAnonymous stand in for ids that do not fit into [Account.Closed]. They close the tokens that were issued
+	// up to a time in Unix seconds, and those of anonymous viewers.
+	ClosedUntil       int64 `json:"closed_until,omitempty"`
+	ClosedToAnonymous bool  `json:"closed_to_anonymous,omitempty"`
+	// Rewind: its viewers may rewind without a grant of their own.
+	Rewind bool `json:"rewind,omitempty"`
+	// Aired has the recordings of the shows that were live while one of its tickets was valid, by id, and when each show was
+	// last live, in Unix milliseconds; 0 = it is live now.
+	Aired map[string]int64 `json:"aired,omitempty"`
+	// Named has the ids of the recordings of each show that a ticket names, by the id of its timeline.
+	Named map[string][]string `json:"named,omitempty"`
+	// AllNamed: a ticket names all its recordings.
+	AllNamed bool `json:"all_named,omitempty"`
 }
 
 // MaxScopeFile is the longest scope file that is read, in bytes.

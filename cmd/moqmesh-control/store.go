@@ -119,11 +119,10 @@ func restore(ctx context.Context, p program, file string, flags []string) error 
 	return err
 }
 
-const restored = `The store is as it was when the backup was made. Later changes are undone:
-- account, stream and signing keys that were withdrawn since then work again, and so do kicked tokens
-- accounts that were suspended or deleted since then are active again; limits and private streams are as they were
-- accounts, streams, keys and usage that were added since then are gone
-Make these changes again: the API's log has a line "change" for each, except for revoke-keys.
+const restored = `The store is as it was when the backup was made: accounts, streams, keys and usage that were added since then are gone.
+An archive that has kept its folder tells the API what was withdrawn or closed since then, and that is applied again.
+Until then public streams are private. Without such an archive, withdrawn keys and tokens work again: repeat the
+changes that the API's log has a line "change" for, and revoke-keys if you ran it. Then run "moqmesh fleet confirm".
 The tokens of the streams that are gone end too. With more than 25,000 streams, that takes revoke-keys.
 `
 

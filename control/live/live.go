@@ -23,6 +23,7 @@ type Sessions struct {
 	places  map[string][]string  // token id -> the nodes where it has a session
 	ended   map[string]time.Time // token id -> end of its last session
 	closed  map[string]struct{}  // ids of tokens that must have no session
+	arrived map[string]struct{}  // ids of viewers' tokens that have a session and have yet to be returned by Arrived
 	due     map[string]expected  // by token id
 	awaited map[string]int       // scope -> how many of due are the account's
 }
@@ -39,6 +40,7 @@ type node struct {
 	ack      uint64 // the newest heartbeat included in ids; 0 = none
 	ids      map[string]struct{}
 	closing  map[string]struct{} // to be closed there, not acknowledged yet
+	evicted  map[string]struct{} // to be closed there once, although their tokens stay valid
 	surplus  map[string]struct{} // seats for one viewer that another node has listed later; closed as long as both list them
 }
 
@@ -47,6 +49,7 @@ func New() *Sessions {
 	return &Sessions{
 		nodes: make(map[string]*node), places: make(map[string][]string),
 		ended: make(map[string]time.Time), closed: make(map[string]struct{}), due: make(map[string]expected), awaited: make(map[string]int),
+		arrived: make(map[string]struct{}),
 	}
 }
 
@@ -55,7 +58,7 @@ func New() *Sessions {
 func (s *Sessions) Beat(now time.Time, b heartbeat.Beat) (ack uint64, resync bool, closing []string) {
 	n := s.nodes[b.Node]
 	if n == nil {
-		n = &node{name: b.Node, ids: make(map[string]struct{}), closing: maps.Clone(s.closed), surplus: make(map[string]struct{})}
+		n = &node{name: b.Node, ids: make(map[string]struct{}), closing: maps.Clone(s.closed), surplus: make(map[string]struct{}), evicted: make(map[string]struct{})}
 		s.nodes[b.Node] = n
 	}
 	if b.Instance != n.instance {
@@ -63,6 +66,10 @@ func (s *Sessions) Beat(now time.Time, b heartbeat.Beat) (ack uint64, resync boo
 	}
 	for _, id := range b.Closed {
 		delete(n.closing, id)
+		if _, evicted := n.evicted[id]; evicted { // it may be back before the next list
+			delete(n.evicted, id)
+			s.arrived[id] = struct{}{}
+		}
 	}
 	if b.Live != nil && b.Seq > n.ack {
 		resync = !s.update(now, n, b)
@@ -114,6 +121,9 @@ func (s *Sessions) add(n *node, id string) {
 		s.nodes[earlier[len(earlier)-1]].surplus[id] = struct{}{}
 	}
 	s.places[id] = append(s.places[id], n.name)
+	if !tokenid.IsSeat(id) && !tokenid.IsPublisher(id) {
+		s.arrived[id] = struct{}{}
+	}
 	delete(s.ended, id)
 	s.stopAwaiting(id)
 	s.again(n, id)
@@ -131,6 +141,7 @@ func (s *Sessions) remove(now time.Time, n *node, id string) {
 		return
 	}
 	delete(n.ids, id)
+	delete(n.evicted, id)
 	delete(n.closing, id)
 	s.places[id] = slices.DeleteFunc(s.places[id], func(name string) bool { return name == n.name })
 	delete(n.surplus, id)
@@ -139,6 +150,7 @@ func (s *Sessions) remove(now time.Time, n *node, id string) {
 		return
 	}
 	delete(s.places, id)
+	delete(s.arrived, id)
 	if !tokenid.IsSeat(id) {
 		s.ended[id] = now
 	}
@@ -146,7 +158,7 @@ func (s *Sessions) remove(now time.Time, n *node, id string) {
 
 // due returns the ids to close, in order, as many as fit into a reply.
 func (n *node) due() []string {
-	all := append(slices.Sorted(maps.Keys(n.closing)), slices.Sorted(maps.Keys(n.surplus))...)
+	all := slices.Concat(slices.Sorted(maps.Keys(n.closing)), slices.Sorted(maps.Keys(n.surplus)), slices.Sorted(maps.Keys(n.evicted)))
 	return all[:min(len(all), heartbeat.MaxIDs)]
 }
 
@@ -169,6 +181,29 @@ func (s *Sessions) Close(ids []string) {
 			}
 		}
 		maps.DeleteFunc(n.closing, func(id string, _ struct{}) bool { _, still := closed[id]; return !still })
+	}
+}
+
+// Arrived returns the tokens of viewers that have begun a session since the last call, and still have it.
+func (s *Sessions) Arrived() []string {
+	ids := slices.Sorted(maps.Keys(s.arrived))
+	clear(s.arrived)
+	return ids
+}
+
+// ArriveAgain makes Arrived return those of some tokens again that have a session.
+func (s *Sessions) ArriveAgain(ids []string) {
+	for _, id := range ids {
+		if s.Live(id) {
+			s.arrived[id] = struct{}{}
+		}
+	}
+}
+
+// Evict has the present sessions of a token closed. It may begin others.
+func (s *Sessions) Evict(id string) {
+	for _, name := range s.places[id] {
+		s.nodes[name].evicted[id] = struct{}{}
 	}
 }
 

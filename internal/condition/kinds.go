@@ -14,17 +14,18 @@ type Code string
 
 // The conditions that the control API finds by watching the fleet.
 const (
-	FleetDown        Code = "fleet.down"
-	RegionDown       Code = "region.down"
-	RelayDown        Code = "relay.down"
-	RelaySaturated   Code = "relay.saturated"
-	RelayUnreachable Code = "relay.unreachable"
-	ServiceDown      Code = "service.down"
-	StoreDown        Code = "store.down"
-	PublisherGone    Code = "publisher.gone"
-	RecordingMissing Code = "recording.missing"
-	TranscodeMissing Code = "transcode.missing"
-	Shortage         Code = "shortage.began"
+	FleetDown          Code = "fleet.down"
+	RegionDown         Code = "region.down"
+	RelayDown          Code = "relay.down"
+	RelaySaturated     Code = "relay.saturated"
+	RelayUnreachable   Code = "relay.unreachable"
+	ServiceDown        Code = "service.down"
+	StoreDown          Code = "store.down"
+	PublisherGone      Code = "publisher.gone"
+	RecordingMissing   Code = "recording.missing"
+	TranscodeMissing   Code = "transcode.missing"
+	StreamsUnconfirmed Code = "streams.unconfirmed"
+	Shortage           Code = "shortage.began"
 )
 
 // The conditions that parts report about themselves. The comments say what [Condition.Key] is.
@@ -194,6 +195,11 @@ var Kinds = []Kind{
 		Code: TranscodeMissing, Severity: Warning,
 		Summary: "live streams should be transcoded, and no transcoder can take them",
 		Advice:  "Start a transcoder, or add one if all are full. moqmesh up runs one if ffmpeg is installed. Until then viewers get only what encoders send.",
+	},
+	{
+		Code: StreamsUnconfirmed, Severity: Critical,
+		Summary: "streams that were public are private since a restore, because nothing says whether they were closed after the backup",
+		Advice:  "Start the archive with the folder that it had. If that is lost, make private what has to be, and run moqmesh fleet confirm.",
 	},
 	{
 		Code: Shortage, end: "shortage.ended", Severity: Warning,

@@ -77,6 +77,11 @@ func (r Resource[T]) DeleteKey(ctx context.Context, id string) error {
 	return r.api.do(ctx, http.MethodDelete, r.path+"/keys/"+url.PathEscape(id))
 }
 
+// RetireKey withdraws a key of an account, and leaves valid what was issued with it.
+func (r Resource[T]) RetireKey(ctx context.Context, id string) error {
+	return r.api.do(ctx, http.MethodDelete, r.path+"/keys/"+url.PathEscape(id)+"?keep_issued=true")
+}
+
 // AccountResource has the calls about one account.
 type AccountResource = Resource[UsedAccount]
 

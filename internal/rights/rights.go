@@ -1,13 +1,3 @@
-// Package rights has the rules that narrow what the patterns of a token say: the right to rewind, the boundaries between
-// streams, and who has the transcoded renditions of a broadcast.
-//
-// A pattern covers a path that has the segment ".rewind" only if it names that segment itself, as in cam.hang/.rewind/* or
-// **/.rewind/*. So ** and cam.hang/**, which were written before there were recordings, do not give access to them.
-//
-// Transcoded renditions, thumbnails and the control API's events can be read by exactly those who may read their source. Only
-// members of the cluster can publish renditions and thumbnails.
-//
-// Programs that hold an auth.Grant call its MaySubscribe and MayPublish, which apply these rules.
 package rights
 
 import (

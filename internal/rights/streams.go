@@ -53,8 +53,8 @@ func Reaches(file *token.ScopeFile, stream, path string) bool {
 	return !Separated(file, stream, path)
 }
 
-// SameBoundaries reports whether two files treat the streams of an account and their recordings alike. Either may be nil.
-func SameBoundaries(a, b *token.ScopeFile, scope string) bool {
+// sameBoundaries reports whether two files treat the streams of an account and their recordings alike. Either may be nil.
+func sameBoundaries(a, b *token.ScopeFile, scope string) bool {
 	if a == nil || b == nil {
 		return a == b
 	}

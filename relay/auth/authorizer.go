@@ -152,7 +152,10 @@ func (a *Authorizer) tokenGrant(ctx context.Context, now time.Time, tok, path st
 	g.Expires = claims.Expires
 	g.TokenID, g.Holder, g.Scope = claims.ID, claims.Subject, scope
 	if scope != "" {
-		g.KeyID, g.Issued = kid, claims.IssuedAt
+		g.KeyID, g.Issued, g.From = kid, claims.IssuedAt, rights.SpanStart(claims)
+	}
+	if scope != "" && g.ClosedBy(a.cfg.ScopeFile()) {
+		return Grant{}, refuse(string(token.Closed), "jti %q is closed with the earlier tokens of its stream", claims.ID)
 	}
 	if stream := rights.Stream(claims.Scope); scope != "" && stream != "" && !g.Peer {
 		g.Stream, g.ScopeFile = stream, a.cfg.ScopeFile
@@ -225,3 +228,37 @@ func (a *Authorizer) publicGrant(v *views, path, tok string) (Grant, error) {
 	g.Public = err == nil
 	return g, err
 }
+
+// ErrChanged is the error of [Authorizer.Recheck] for a session that would be let in with other rights.
+var ErrChanged = errors.New("the rights have changed")
+
+// Recheck decides again about an open session, and returns nil if it may go on with its grant. Otherwise the error is ErrChanged or
+// a *Refusal, which is not counted.
+func (a *Authorizer) Recheck(ctx context.Context, now time.Time, r Request, has Grant) error {
+	if a.service != nil && (r.Proxy || !a.internal(r.Remote)) { // the service has to know of the session from its start
+		return ErrChanged
+	}
+	g, err := a.decide(ctx, now, r)
+	if err != nil {
+		return refusal(err)
+	}
+	if !g.continues(has) {
+		return ErrChanged
+	}
+	return nil
+}
+
+// Keys returns the set in which the key with a kid is looked for; nil = no keys are configured. A set that has changed is another value.
+func (a *Authorizer) Keys(ctx context.Context, now time.Time, kid string) *token.KeySet {
+	if a.keys == nil {
+		return nil
+	}
+	set, err := a.keys.get(ctx, now, kid)
+	if err != nil {
+		return noKeys
+	}
+	return set
+}
+
+// noKeys is the set of a source that lacks a key, or has none.
+var noKeys = new(token.KeySet)

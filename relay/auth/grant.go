@@ -30,6 +30,7 @@ type Grant struct {
 	Stream    string         // absolute path of the token's stream, which ends where the scope file has another begin; "" = none
 	Issued    time.Time      // iat of a token that the scope file decided about; zero = none
 
+	From time.Time // when the first token of that seat was issued; it rewinds no show that had ended by then
 	// ScopeFile returns the file in force, which has the boundaries of Stream and says who reaches which replays; nil = none applies.
 	ScopeFile func() *token.ScopeFile `json:"-"`
 }
@@ -64,7 +65,12 @@ func (g Grant) ClosedBy(file *token.ScopeFile) bool {
 	if g.isMember() {
 		return file != nil && file.Members[g.KeyID] == nil
 	}
-	return g.Scope != "" && file != nil && (!file.Open(g.Scope, g.TokenID) || file.Lost(g.TokenID, g.Issued) || g.KeyID != "" && !file.Knows(g.KeyID))
+	return g.Credential().Closed(file)
+}
+
+// Credential returns what the scope file's facts are applied to.
+func (g Grant) Credential() rights.Credential {
+	return rights.Credential{Account: g.Scope, Stream: g.Stream, ID: g.TokenID, Holder: g.Holder, KeyID: g.KeyID, Issued: g.Issued, From: g.From}
 }
 
 // isMember reports whether the grant is that of a relay that has joined the fleet.
@@ -88,10 +94,7 @@ func (g Grant) withinScopeFile(path string) bool {
 	if g.isMember() {
 		return !replay.Within(path) || rights.MembersCarry(file, path)
 	}
-	if tokenid.Anonymous(g.Holder) && rights.Private(file, g.Scope, tokenid.Stream(g.TokenID), path) {
-		return false
-	}
-	return g.Stream == "" || rights.Reaches(file, g.Stream, path)
+	return g.Credential().Reaches(file, path)
 }
 
 // replays returns those of the grant's patterns that can cover a replay.

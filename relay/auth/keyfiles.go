@@ -2,6 +2,7 @@ package auth
 
 import (
 	"context"
+	"encoding/json"
 	"errors"
 	"fmt"
 	"io/fs"
@@ -9,6 +10,7 @@ import (
 	"os"
 	"path/filepath"
 	"sync"
+	"sync/atomic"
 	"time"
 
 	"github.com/moqmesh/moqmesh/internal/source"
@@ -78,17 +80,30 @@ func (d *keyDir) forget(kid string) {
 	delete(d.files, kid)
 }
 
-// keyFile is a local key file, checked for each connection. If it becomes unreadable, the last valid keys stay in use.
+// keyFile is a local key file, checked for each connection. If it becomes unreadable, the last valid keys stay in use. An empty
+// set withdraws them, and so does deleting the file.
 type keyFile struct {
 	*source.Source[*token.KeySet]
+	missing *atomic.Pointer[time.Time] // since when there is no file; nil = there is
+}
+
+// replaceTime is how long a key file can be missing while it is being replaced.
+const replaceTime = 5 * time.Second
+
+func parseKeyFile(content []byte) (*token.KeySet, error) {
+	var set struct{ Keys []json.RawMessage }
+	if json.Unmarshal(content, &set) == nil && set.Keys != nil && len(set.Keys) == 0 {
+		return noKeys, nil
+	}
+	return token.ParseKeySet(content)
 }
 
 func newKeyFile(path string, log *slog.Logger) (keyFile, error) {
 	s, err := source.New(source.Config[*token.KeySet]{
-		Locations: []string{path}, MaxBytes: token.MaxKeyBytes, Parse: source.One(token.ParseKeySet),
+		Locations: []string{path}, MaxBytes: token.MaxKeyBytes, Parse: source.One(parseKeyFile),
 		Log: log, Lines: source.Lines{Reloaded: "keys changed", Unreadable: notRead, Refused: notRead},
 	})
-	return keyFile{s}, err
+	return keyFile{s, new(atomic.Pointer[time.Time])}, err
 }
 
 func openKeyFile(path string, log *slog.Logger) (keyFile, error) {
@@ -99,8 +114,15 @@ func openKeyFile(path string, log *slog.Logger) (keyFile, error) {
 	return f, err
 }
 
-func (f keyFile) get(ctx context.Context, _ time.Time, _ string) (*token.KeySet, error) {
+func (f keyFile) get(ctx context.Context, now time.Time, _ string) (*token.KeySet, error) {
 	set, err := f.Current(ctx)
+	if !errors.Is(err, fs.ErrNotExist) {
+		f.missing.Store(nil)
+	} else if since := f.missing.Load(); since == nil {
+		f.missing.Store(&now)
+	} else if now.Sub(*since) >= replaceTime {
+		return noKeys, nil
+	}
 	if set != nil {
 		return set, nil
 	}

@@ -283,7 +283,7 @@ func TestKeyURLKeepsTheLastGood(t *testing.T) {
 	if err := admits(t, a, noon.Add(2*time.Second), k); err != nil {
 		t.Fatalf("two seconds after a failure, with no keys at hand: %v", err)
 	}
-	for i, bad := range [][]byte{nil, []byte("{"), []byte(`{"keys":[]}`), bytes.Repeat([]byte(" "), token.MaxKeyBytes+1)} {
+	for i, bad := range [][]byte{nil, []byte("{"), bytes.Repeat([]byte(" "), token.MaxKeyBytes+1)} {
 		server.put("/jwks", bad)
 		if err := admits(t, a, noon.Add(time.Duration(i+1)*time.Hour), k); err != nil {
 			t.Errorf("with a bad answer (%d): %v", i, err)
@@ -291,6 +291,12 @@ func TestKeyURLKeepsTheLastGood(t *testing.T) {
 		if want := 3 + i; server.count() != want {
 			t.Errorf("%d requests, want %d", server.count(), want)
 		}
+	}
+	server.put("/jwks", []byte(`{"keys":[]}`))
+	wantRefusal(t, "the last key is removed", admits(t, a, noon.Add(10*time.Hour), k), 401, string(token.UnknownKey))
+	server.put("/jwks", jwks(t, k))
+	if err := admits(t, a, noon.Add(11*time.Hour), k); err != nil {
+		t.Errorf("with the key back: %v", err)
 	}
 	server.CloseClientConnections()
 	server.Close()

@@ -114,7 +114,7 @@ func (u *keyURL) ask(ctx context.Context, now time.Time) {
 	r, err := fetch(context.WithoutCancel(ctx), u.from)
 	var set *token.KeySet
 	if err == nil && !r.Same {
-		if set, err = token.ParseKeySet(r.Body); err != nil {
+		if set, err = parseKeyFile(r.Body); err != nil {
 			u.from.Forget()
 			err = fmt.Errorf("get %s: %w", u.from, err)
 		}

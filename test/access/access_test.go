@@ -65,6 +65,12 @@ func TestRandomAccess(t *testing.T) {
 				case rare[1]:
 					w.removeAccount(w.accounts[0])
 					w.addAccount()
+				case rare[2]:
+					w.restoreAfter(func() {
+						for _, a := range w.accounts {
+							w.narrow(a)
+						}
+					})
 				default:
 					for _, a := range w.accounts {
 						w.act(a)
@@ -121,6 +127,7 @@ func TestRightsEnd(t *testing.T) {
 		func() { w.setPublic(s, true); w.withdrawLink(a) },
 		func() { w.change(s, true, true, false) },
 		func() { w.change(s, false, true, true); w.limitSeats(s, true) },
+		func() { w.create(a, "showcase", true, false) }, // whose thumbnail nobody has to wait for
 	} {
 		step()
 		w.check()

@@ -36,6 +36,7 @@ func (w *world) tryWithoutToken() (wrong error) {
 			// An HLS server keeps the end of a show, and a new owner's address opens with the handover.
 			optional := s.stream().public && !s.stream().seats && !s.stream().deleted && !a.suspended && !a.deleted && !s.live() || s.lasting() && a.held(s.name)
 			wrong = errors.Join(wrong, w.compare("lasting HLS", s.path(), got, optional && got || !optional && s.lasting()))
+			w.tryBeforeOpening(s, "")
 			wrong = errors.Join(wrong, w.tryThumbnailWithoutToken(s))
 		}
 	}
@@ -58,13 +59,19 @@ type link struct {
 	URL, Download, HLS string
 	TokenID            string `json:"token_id"`
 	revoked            bool
+	mayBeRevoked       bool    // access has narrowed, and its show may have been over when it was made
+	stream             string  // its id
+	follows            bool    // it grows with its show
+	end                float64 // the second at which a link without an end first ended; 0 = it has yet to be tried
 }
 
 // tryClips gets a link to each recording once, and follows all links that it has.
 func (w *world) tryClips() (wrong error) {
 	for _, a := range w.accounts {
 		for _, r := range w.listedAtAPI(a) {
-			w.askForClip(a, r)
+			if slices.ContainsFunc(a.shows, func(s *show) bool { return s.runs[r.Run] }) { // it has its first second
+				w.askForClip(a, r)
+			}
 		}
 		for _, s := range a.shows {
 			for run := range s.runs {
@@ -75,6 +82,7 @@ func (w *world) tryClips() (wrong error) {
 				}
 				wrong = errors.Join(wrong, w.compare("link to a clip", run, get(l.URL, "") != "", s.clips(run) && !l.revoked))
 				w.misuse(a, l, run)
+				w.expectNoGrowth(w.links[run+soFar])
 			}
 		}
 	}
@@ -93,8 +101,12 @@ func (w *world) askForClip(owner *account, r listed) {
 		if a != owner {
 			w.t.Fatalf("LEAK: %s got a clip of %s", a.scope, owner.scope)
 		}
-		w.links[r.Run] = new(link)
+		w.links[r.Run] = &link{stream: r.Stream}
 		w.must(json.Unmarshal([]byte(answer), w.links[r.Run]))
+		if answer, err := request("POST", w.api+"/v1/recordings/"+r.ID+"/clip", a.key, ""); err == nil {
+			w.links[r.Run+soFar] = &link{stream: r.Stream}
+			w.must(json.Unmarshal([]byte(answer), w.links[r.Run+soFar]))
+		}
 	}
 }
 
@@ -190,7 +202,7 @@ func TestCustomerNeedsOnlyTheAPI(t *testing.T) {
 	await("/v1/usage?by=stream,region", `"namespace":"cam","kind":"viewer"`, `"region":"east"`, `"stored_bytes"`)
 
 	var clip link
-	w.call("POST", "/v1/recordings/"+w.listedAtAPI(a)[0].ID+"/clip", a.key, "", &clip)
+	w.call("POST", "/v1/recordings/"+w.listedAtAPI(a)[0].ID+"/clip", a.key, `{"follow":true}`, &clip)
 	w.await(clip.URL)
 	w.await(clip.HLS)
 	res, err := web.Head(clip.Download)

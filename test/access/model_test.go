@@ -25,7 +25,8 @@ type stream struct {
 	public, record, rewind, deleted bool
 	wasPublic                       bool // at any time
 	transcode                       bool
-	seats                           bool // their number is limited, and hls_access is unless_limited
+	seats                           bool      // their number is limited, and hls_access is unless_limited
+	opened                          time.Time // when it was last made public; zero = it has not been private before
 }
 
 // credential is a token.
@@ -37,7 +38,10 @@ type credential struct {
 	ends                       time.Time // zero = it can be renewed without end
 	seat                       string    // the id of its first token
 	anonymous                  bool
-	outdated                   bool // its stream's recordings have been opened, closed or offered since it was issued
+	outdated                   bool      // its stream's recordings have been opened, closed or offered since it was issued
+	from                       time.Time // when its first token was issued
+	all                        bool      // it names all recordings
+	lost                       bool      // it was issued after the backup that the store has been restored from
 }
 
 // show is what one publisher has sent under one name.
@@ -51,7 +55,12 @@ type show struct {
 
 	madeInPrivate bool // and not opened since
 	closed        bool // by its owner
-	nearPrivate   bool // it was on the air while its stream was private, so a recording may count as private
+
+	began, ended time.Time     // on the air; ended is zero while it is
+	cutOff       bool          // it has ended without its publisher's doing
+	lastPrivate  uint64        // one past the last group that it has sent in private
+	standby      time.Duration // for how long it was sent before it came on the air
+	nearPrivate  bool          // it was on the air while its stream was private, so a recording may count as private
 }
 
 func atOrBelow(name, parent string) bool {
@@ -102,17 +111,51 @@ func (c *credential) getsEvents(s *show) bool { return c.watches(s) && s.name ==
 func (c *credential) getsHLS() bool { return !c.stream.seats }
 
 // downloads: "A recording belongs to the stream that had its name when it began." "A recording keeps the access that it was made
-// under until its owner opens it."
+// under until its owner opens it." "A link or ticket rewinds only shows that are live while it is valid." "Narrower settings apply
+// to tokens in use."
 func (c *credential) downloads(s *show, run string) bool {
-	rewinds := c.rewinds
+	rewinds := c.all || c.rewinds && c.stream.rewind && c.mayMeet(s)
 	if c.anonymous {
 		rewinds = c.stream.rewind && !s.madeInPrivate && !s.closed
 	}
 	return c.valid() && rewinds && c.stream == s.stream() && s.runs[run]
 }
 
+// mayMeet reports whether a show can have been live since a ticket was issued. "A run continues the timeline if it comes on the air
+// within a minute of the previous run's last frame." One that was cut off can return for 30 s.
+func (c *credential) mayMeet(s *show) bool {
+	const maxBreak, patience = 75 * time.Second, 40 * time.Second
+	end := s.ended
+	for _, next := range s.stream().account.shows {
+		if next.stream() != s.stream() || next.name != s.name || next.began.Before(s.began) || next.began.Sub(end) > maxBreak && next != s {
+			continue
+		}
+		if next.ended.IsZero() {
+			return true
+		}
+		end = next.ended
+		if next.cutOff {
+			end = end.Add(patience)
+		}
+	}
+	return !end.Before(c.from.Truncate(time.Second))
+}
+
 // mayLack reports whether the manual allows a token to get less of a show's recordings than downloads says.
-func (c *credential) mayLack(s *show) bool { return c.anonymous && (c.outdated || s.nearPrivate) }
+func (c *credential) mayLack(s *show) bool {
+	if c.anonymous {
+		return c.outdated || s.nearPrivate
+	}
+	const slack = 3 * time.Second // between the last frame and the end of its publisher
+	return !c.all && (c.lost || !s.ended.IsZero() && s.ended.Sub(c.from) < slack)
+}
+
+// justOpened reports whether anonymous viewers may have to wait for a show, because caches may still have what was sent in private.
+func (s *show) justOpened() bool {
+	const longest = 100 * time.Second // for a thumbnail
+	opened := s.stream().opened
+	return !opened.IsZero() && (s.began.Before(opened.Add(longest)) || time.Since(opened) < longest)
+}
 
 // replays: "Relays and HLS servers serve it only while that stream still has the name."
 func (c *credential) replays(s *show, run string) bool {
@@ -128,6 +171,9 @@ func (a *account) held(name string) bool {
 func (a *account) advance() {
 	for _, s := range a.shows {
 		s.recorded = s.recorded || s.live() && s.stream().record
+		if !s.live() && s.ended.IsZero() {
+			s.ended, s.cutOff = time.Now(), true
+		}
 		if s.live() && !s.stream().public {
 			s.nearPrivate, s.madeInPrivate = true, s.madeInPrivate || s.stream().record
 		}

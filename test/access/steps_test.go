@@ -35,7 +35,7 @@ func (w *world) often() bool { return w.random.IntN(5) > 0 }
 func (w *world) act(a *account) {
 	s, hasStream := pick(w, a.streams, func(s *stream) bool { return !s.deleted })
 	free, hasFree := pick(w, names, func(name string) bool { return a.owner(name) == nil || a.owner(name).name != name })
-	switch n := w.random.IntN(28); {
+	switch n := w.random.IntN(32); {
 	case a.deleted:
 		w.eraseAccount(a, operatorKey)
 	case a.suspended:
@@ -54,7 +54,7 @@ func (w *world) act(a *account) {
 	case n < 14:
 		w.change(s, !s.public, w.often() != s.record, w.often())
 	case n < 16:
-		if c, ok := pick(w, a.tokens, func(c *credential) bool { return !c.closed && !c.stream.deleted }); ok {
+		if c, ok := pick(w, a.tokens, func(c *credential) bool { return !c.closed && !c.stream.deleted && !c.lost }); ok {
 			w.kick(c)
 		}
 	case n < 19:
@@ -68,8 +68,16 @@ func (w *world) act(a *account) {
 	case n < 25:
 		w.limitSeats(s, !s.seats)
 	case n < 27:
-		if c, ok := pick(w, a.tokens, func(c *credential) bool { return !c.publisher && c.valid() }); ok {
+		if c, ok := pick(w, a.tokens, func(c *credential) bool { return !c.publisher && c.valid() && !c.lost }); ok {
 			w.renew(c)
+		}
+	case n < 29:
+		w.ticket(s, time.Minute)
+	case n < 30:
+		w.sellAll(s)
+	case n < 31:
+		if on, ok := pick(w, a.shows, func(on *show) bool { return on.live() && on.stream().record }); ok {
+			w.takeOver(on)
 		}
 	default:
 		w.withdrawLink(a)
@@ -127,6 +135,12 @@ func (w *world) awaitOpening(s *stream) {
 
 func (w *world) change(s *stream, public, record, rewind bool) {
 	w.t.Logf("change %s: public %t, record %t, rewind %t", s.id, public, record, rewind)
+	if public && !s.public {
+		w.noteOpening(s)
+	}
+	if s.public && !public || s.rewind && !rewind {
+		w.endLinks(s, true)
+	}
 	w.call("PATCH", "/v1/streams/"+s.id, s.account.key, fmt.Sprintf(`{"public":%t,"record":%t,"rewind":%t,"transcode":%t}`, public, record, rewind, !s.transcode), nil)
 	s.public, s.record, s.rewind, s.transcode = public, record, rewind, !s.transcode
 	s.wasPublic = s.wasPublic || public
@@ -142,6 +156,9 @@ func (w *world) change(s *stream, public, record, rewind bool) {
 func (w *world) setPublic(s *stream, public bool) {
 	w.t.Logf("make the recordings of %s public: %t", s.id, public)
 	w.call("PATCH", "/v1/streams/"+s.id+"/recordings", s.account.key, fmt.Sprintf(`{"public":%t}`, public), nil)
+	if !public {
+		w.endLinks(s, true)
+	}
 	for _, shown := range s.account.shows {
 		switch {
 		case shown.stream() != s:
@@ -172,7 +189,7 @@ func (w *world) renew(old *credential) {
 		return
 	}
 	w.must(err)
-	c := w.keep(&credential{stream: old.stream, rewinds: old.stream.rewind, anonymous: old.anonymous, ends: old.ends, seat: old.seat}, answer)
+	c := w.keep(&credential{stream: old.stream, rewinds: old.stream.rewind, anonymous: old.anonymous, ends: old.ends, seat: old.seat, from: old.from, all: old.all}, answer)
 	if !c.ends.IsZero() && c.expires.After(c.ends) {
 		w.t.Fatalf("LEAK: %s was renewed until %v, past its end at %v", c, c.expires, c.ends)
 	}
@@ -181,6 +198,7 @@ func (w *world) renew(old *credential) {
 func (w *world) remove(s *stream) {
 	w.t.Log("delete ", s.id)
 	w.call("DELETE", "/v1/streams/"+s.id+"?recordings=keep", s.account.key, "", nil)
+	w.endLinks(s, false)
 	s.deleted, s.account.handedOver = true, append(s.account.handedOver, s.name)
 }
 
@@ -212,7 +230,7 @@ func (w *world) keep(c *credential, answer string) *credential {
 	}
 	w.must(json.Unmarshal([]byte(answer), &issued))
 	c.jwt, c.id, c.expires = issued.Token, issued.ID, time.Unix(issued.Expires, 0)
-	c.seat = cmp.Or(c.seat, c.id)
+	c.seat, c.from = cmp.Or(c.seat, c.id), cmp.Or(c.from, time.Now())
 	c.stream.account.tokens, w.sessions[c] = append(c.stream.account.tokens, c), new(connection)
 	return c
 }
@@ -249,7 +267,7 @@ func (w *world) publish(s *stream, name string) {
 	}
 	answer, err := request("POST", w.api+"/v1/tokens/publisher", a.key, fmt.Sprintf(`{"stream":%q}`, s.id))
 	w.must(err)
-	next := &show{name: name, by: w.keep(&credential{stream: s, publisher: true}, answer), runs: make(map[string]bool)}
+	next := &show{name: name, by: w.keep(&credential{stream: s, publisher: true}, answer), runs: make(map[string]bool), began: time.Now()}
 	testproc.Eventually(w.t, next.path()+" is on the air", func() error {
 		if p := w.publishers[next]; p == nil || !p.Running() { // the relay refuses it until it has the scope file
 			cmd := w.fleet.Command("moqmesh", "publish", w.relay+"/"+a.scope, "--name", name, "--media", "--loop", "in.mp4")
@@ -269,7 +287,7 @@ func (w *world) publish(s *stream, name string) {
 
 func (w *world) stop(s *show) {
 	w.publishers[s].Stop()
-	s.stopped = true
+	s.stopped, s.ended = true, cmp.Or(s.ended, time.Now())
 }
 
 // eraseSome deletes recordings in one of the ways that there are.

@@ -6,6 +6,7 @@ import (
 	"io"
 	"net/http"
 	"strings"
+	"time"
 )
 
 // thumbnailPath follows the name of a broadcast at a relay.
@@ -40,8 +41,13 @@ func (s *site) thumbnailRun(path, jwt string) string {
 func (t *trial) tryThumbnail(s *show) {
 	c, path := t.token, s.path()
 	shows := func(way, answer string) bool { return t.own(way, s, strings.Contains(answer, s.run)) }
-	t.expect("thumbnail", path, shows("thumbnail", t.thumbnailRun(path, c.jwt)), c.getsThumbnail(s))
-	t.expect("thumbnail track", path, shows("thumbnail track", t.session.firstFrame(t.t.Context(), path+thumbnailPath, "thumbnail")), c.watches(s))
+	image, track := shows("thumbnail", t.thumbnailRun(path, c.jwt)), shows("thumbnail track", t.session.firstFrame(t.t.Context(), path+thumbnailPath, "thumbnail"))
+	waits := c.anonymous && s.justOpened()
+	if c.anonymous && (image || track) && s.lastPrivate > 0 && time.Since(s.stream().opened) < time.Minute { // the interval between two
+		t.t.Errorf("LEAK: %s got a thumbnail of %s that may have been made in private", c, path)
+	}
+	t.expect("thumbnail", path, image, c.getsThumbnail(s) && (image || !waits))
+	t.expect("thumbnail track", path, track, c.watches(s) && (track || !waits))
 }
 
 // tryThumbnailWithoutToken asks for a show's thumbnail as anybody. A new owner's address opens with the handover.
@@ -50,5 +56,5 @@ func (w *world) tryThumbnailWithoutToken(s *show) error {
 	if got && !s.stream().wasPublic {
 		w.t.Fatalf("LEAK without a token: the thumbnail of %s, run %s, of the stream %s", s.path(), s.run, s.stream().id)
 	}
-	return w.compare("lasting thumbnail", s.path(), got, s.lasting() && (got || !s.stream().account.held(s.name)))
+	return w.compare("lasting thumbnail", s.path(), got, s.lasting() && (got || !s.stream().account.held(s.name) && !s.justOpened()))
 }

@@ -62,11 +62,11 @@ func (w *world) tryTimelineLink(owner *account, own *show, id string, runs []str
 		}
 	}
 	if w.links[id] == nil {
-		answer, err := request("POST", w.api+"/v1/timelines/"+id+"/clip", owner.key, "")
+		answer, err := request("POST", w.api+"/v1/timelines/"+id+"/clip", owner.key, `{"follow":true}`)
 		if err != nil {
 			return w.compare("link to a timeline", id, false, want)
 		}
-		w.links[id] = new(link)
+		w.links[id] = &link{stream: own.stream().id, follows: own.live()}
 		w.must(json.Unmarshal([]byte(answer), w.links[id]))
 	}
 	l := w.links[id]
@@ -95,7 +95,8 @@ func (w *world) tryTimelineLink(owner *account, own *show, id string, runs []str
 			}
 		}
 	}
-	return w.compare("link to a timeline", id, w.clipEnd(l.URL) > 0, want && !l.revoked)
+	got := w.clipEnd(l.URL) > 0
+	return w.compare("link to a timeline", id, got, want && !l.revoked && (got || !l.mayBeRevoked))
 }
 
 // expectPlaylist waits until a multivariant playlist leads to a segment of each of some runs.

@@ -153,12 +153,19 @@ func (t *trial) tryLive(s *show, announced []string) {
 	c, path := t.token, s.path()
 	shows := func(way, answer string) bool { return t.own(way, s, strings.Contains(answer, s.run)) }
 	t.expect("live", path, shows("live", t.session.catalog(t.t.Context(), path)), c.watches(s))
+	if c.anonymous {
+		t.tryBeforeOpening(s, c.jwt)
+	}
+	waits := c.anonymous && s.justOpened()
 	t.expect("renditions", path, shows("renditions", t.session.catalog(t.t.Context(), path+renditions)), c.adapts(s))
-	t.expect("events", path, shows("events", t.session.firstFrame(t.t.Context(), path+eventsPath, "events")), c.getsEvents(s))
+	events := shows("events", t.session.firstFrame(t.t.Context(), path+eventsPath, "events"))
+	t.expect("events", path, events, c.getsEvents(s) && (events || !waits))
 	// An HLS server keeps the end of a show for its viewers.
 	playlist := get(t.hls+"/"+path+"/"+s.run+"/video/media.m3u8", c.jwt)
 	kept := t.own("live HLS", s, playlist != "")
-	t.judgeDateRanges(s, playlist)
+	if !waits {
+		t.judgeDateRanges(s, playlist)
+	}
 	if !s.live() {
 		for _, next := range s.stream().account.shows {
 			// After a restart the playlist goes on with the next show, whatever becomes of this one's recording.
@@ -192,10 +199,14 @@ func (t *trial) tryRecording(s *show, run, list string) {
 		if got && c.anonymous && s.madeInPrivate && s.runs[run] && c.valid() {
 			t.t.Errorf("LEAK by %s: %s got %s, which was recorded in private", way, c, replay)
 		}
+		if got && !c.anonymous && !c.all && !c.mayMeet(s) && c.from.Sub(s.ended) > time.Minute/4 {
+			t.t.Errorf("LEAK by %s: %s got %s, which had ended before it was issued", way, c, replay)
+		}
 		t.expect(way, replay, t.own(way, s, got), want && (got || !c.mayLack(s)))
 	}
 	expect("list", strings.Contains(list, `"`+run+`"`), c.downloads(s, run))
 	expect("clip", get(t.archive+"/clip/"+s.path()+"?to=1&run="+run, c.jwt) != "", c.downloads(s, run))
+	t.tryOffAir(s, run, c.jwt)
 	_, err := request("POST", t.archive+"/open/"+s.path()+"?run="+run, c.jwt, "")
 	expect("open", err == nil, c.replays(s, run))
 	for way, answer := range map[string]string{"rewind": t.session.catalog(t.t.Context(), replay+".hang"), "recorded HLS": get(t.hls+"/"+replay+"/index.m3u8", c.jwt)} {

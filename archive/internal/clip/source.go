@@ -25,16 +25,34 @@ type Part struct {
 	Ends bool
 }
 
-// Source is what clips are cut from, and what positions refer to: a timeline, or all that is stored of one run.
+// Source is what clips are cut from, and what positions refer to: a timeline, or one run.
 type Source struct {
 	Timeline string // its ID; "" = it is a run
 	Growing  bool
 	spans    []Part // in order; at least one
 }
 
-// OfRun returns a run as a source.
+// OfRun returns all that is stored of a run as a source.
 func OfRun(run *store.Run) Source {
 	return Source{Growing: !run.Ended(), spans: []Part{{Run: run, Request: Request{From: -NoEnd, To: NoEnd}, Origin: run.Zero()}}}
+}
+
+// OnAir returns what was on the air of a run, with the positions of [OfRun]. ok is false if nothing was.
+func OnAir(run *store.Run) (source Source, ok bool) {
+	source.Growing = !run.Ended()
+	for _, s := range run.Spans() {
+		p := Part{Run: run, Request: Request{From: s.From, To: s.To}, Origin: run.Zero()}
+		if s.Entry == (timeline.Entry{}) {
+			p.From = -NoEnd
+		}
+		if s.Open || run.Ended() && s.To >= run.MediaEnd() {
+			p.To = NoEnd
+		}
+		if p.From < p.To {
+			source.spans = append(source.spans, p)
+		}
+	}
+	return source, len(source.spans) > 0
 }
 
 // Timelines returns the timelines of some runs of a broadcast, in the order of the runs with which they begin. They lack the spans

@@ -20,7 +20,7 @@ func (s *source) feedCatalog(ctx context.Context, w *moq.TrackWriter) error {
 	var state catalog.Replay
 	msf := w.Key().Name == media.MSFCatalog
 	return s.feedVersions(ctx, w, time.Second, msf, func() ([]byte, error) {
-		if state = describe(s.run, state); msf {
+		if state = s.describe(ctx, state); msf {
 			return state.MSF(), nil
 		}
 		return state.Hang(), nil
@@ -70,7 +70,8 @@ func (s *source) feedVersions(ctx context.Context, w *moq.TrackWriter, period ti
 }
 
 // describe returns what the catalogs say about a run, given what they said before.
-func describe(run *store.Run, before catalog.Replay) catalog.Replay {
+func (s *source) describe(ctx context.Context, before catalog.Replay) catalog.Replay {
+	run := s.run
 	now := catalog.Replay{Run: run.ID, Ended: run.Ended(), Catalogs: run.Catalogs(), Tracks: make(map[string]catalog.Track)}
 	now.Data = make(map[string]store.Format)
 	for _, t := range run.Tracks() {
@@ -82,7 +83,7 @@ func describe(run *store.Run, before catalog.Replay) catalog.Replay {
 		if format.Kind == "" || e.Groups == 0 {
 			continue
 		}
-		track := catalog.Track{Format: format, Start: t.Time(e.MinTime), End: t.Time(e.MaxTime), Ended: ended}
+		track := catalog.Track{Format: format, Start: s.start(ctx, t), End: t.Time(e.MaxTime), Ended: ended}
 		if old, ok := before.Tracks[t.Name]; ok && !outdated(old.Start, track.Start, track.End) {
 			track.Start = old.Start
 		}

@@ -35,6 +35,7 @@ func (l *groupList) feed(ctx context.Context, w *moq.TrackWriter) error {
 		if err != nil {
 			return err
 		}
+		groups = l.aired(ctx, l.track, groups)
 		g, err := w.Group(l.number(w.Key().Name))
 		if err == nil {
 			err = g.WriteFrame(l.encode(groups))
@@ -61,7 +62,7 @@ func (l *groupList) extend(ctx context.Context, g *moq.GroupWriter, latest []sto
 		serial, stale = news.Serial, stale || news.Missed
 		l.track.Sort(news.Groups)
 		var added []store.Group
-		for _, group := range news.Groups {
+		for _, group := range l.aired(ctx, l.track, news.Groups) {
 			if len(latest) == 0 || group.Number > latest[len(latest)-1].Number {
 				added = append(added, group)
 			} else if !slices.ContainsFunc(latest, func(o store.Group) bool { return o.Number == group.Number }) {

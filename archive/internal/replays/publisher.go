@@ -264,6 +264,7 @@ func (p *Publisher) newSource(run *store.Run) *source {
 // Read returns a replay of a run that only the caller sees, until it calls release.
 func (p *Publisher) Read(run *store.Run) (replay *moq.Broadcast, release func()) {
 	s := p.newSource(run)
+	s.whole = true
 	return s.broadcast, func() {
 		s.broadcast.Close(moq.ErrClosed)
 		s.stop()

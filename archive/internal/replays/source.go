@@ -1,6 +1,7 @@
 package replays
 
 import (
+	"cmp"
 	"context"
 	"errors"
 	"strings"
@@ -32,6 +33,8 @@ type source struct {
 	announcement *moq.Announcement
 	ctx          context.Context // ends when the run is withdrawn
 	stop         context.CancelFunc
+	whole        bool         // only this process reads it, so it has what was not on the air too
+	entries      sync.Map     // spanEntry -> time.Duration; see firstGroupOf
 	busy         atomic.Int64 // tracks that are open
 
 	// Publisher.mu guards these.
@@ -177,8 +180,12 @@ func (s *source) awaitRead(ctx context.Context, bytes int64) (release func(), er
 
 // copyGroup writes a recorded group from a frame on, and ends it.
 func (s *source) copyGroup(ctx context.Context, t *store.Track, g *moq.GroupWriter, from int) {
+	checked := false
 	for f, err := range t.FramesWithin(ctx, g.Sequence(), from, s.awaitRead) {
-		switch {
+		if at := t.Time(f.Timestamp); err == nil && !checked && !s.onAirUpTo(ctx, t, at).has(at) {
+			err = cmp.Or(ctx.Err(), store.ErrNotFound)
+		}
+		switch checked = true; {
 		case err == nil:
 			err = g.WriteFrame(f)
 		case errors.Is(err, store.ErrNotFound):

@@ -3,10 +3,12 @@ package server
 import (
 	"cmp"
 	"context"
+	"errors"
 	"net/http"
 	"slices"
 	"time"
 
+	"github.com/moqmesh/moqmesh/archive/internal/clip"
 	"github.com/moqmesh/moqmesh/archive/internal/store"
 	"github.com/moqmesh/moqmesh/internal/controlapi/tokenid"
 	"github.com/moqmesh/moqmesh/internal/replay"
@@ -15,6 +17,7 @@ import (
 	"github.com/moqmesh/moqmesh/internal/service/httpserve"
 	"github.com/moqmesh/moqmesh/internal/share"
 	"github.com/moqmesh/moqmesh/relay/auth"
+	"github.com/moqmesh/moqmesh/token"
 )
 
 // authorise returns the broadcast that a request names, if the caller may rewind its run, or all runs if it names none.
@@ -77,6 +80,16 @@ func (s *Server) authoriseOpen(w http.ResponseWriter, r *http.Request) (broadcas
 	return broadcast, grant, "", ok
 }
 
+// owns reports whether a request comes from the owner of a broadcast's recordings: with a link that the control API has made for that,
+// as a member of the cluster, or with the right to delete them.
+func (s *Server) owns(r *http.Request, grant auth.Grant, broadcast string) bool {
+	if grant.Scope != "" {
+		return tokenid.IsClip(grant.TokenID) && tokenid.HasOffAir(grant.TokenID)
+	}
+	manager, err := s.gate.Manage(r.Context(), httpgate.Token(r), replay.Path(broadcast, r.URL.Query().Get("run")))
+	return grant.Peer || err == nil && manager.MayPublish("")
+}
+
 // rangeOf is [httpgate.Gate.Range] for the run or the timeline that a request names.
 func (s *Server) rangeOf(r *http.Request, broadcast string) (grant auth.Grant, granted position.Range, ok bool, err error) {
 	query := r.URL.Query()
@@ -93,7 +106,7 @@ func (s *Server) readable(grant auth.Grant, broadcast string) []*store.Run {
 }
 
 // mayRead reports whether a run whose path the patterns of a grant cover is open to it. A token of the control API reads what its
-// stream has recorded, even under a name that has passed to another stream, and nothing else. An anonymous one reads no private run.
+// stream has recorded, even under a name that has passed to another stream, and nothing else. A viewer's reads no run outside its span.
 func (s *Server) mayRead(grant auth.Grant, run *store.Run) bool {
 	if grant.Stream == "" {
 		return true
@@ -108,11 +121,18 @@ func (s *Server) mayRead(grant auth.Grant, run *store.Run) bool {
 	return owner.ID == tokenid.Stream(grant.TokenID) && (hasName || owner.Began != 0)
 }
 
-// guard returns a context for a download, which ends when its token is revoked. Expiry does not end it: a long file can take more
+// guard returns a context for a download, which ends when its token is revoked or no longer reaches a part. Expiry does not end it: a long file can take more
 // time than a viewer's token has.
-func (s *Server) guard(ctx context.Context, grant auth.Grant) (_ context.Context, stop func()) {
+func (s *Server) guard(r *http.Request, grant auth.Grant, parts []clip.Part) (_ context.Context, stop func()) {
 	grant.Expires = time.Time{}
-	return s.gate.Guard(ctx, httpgate.Unbounded(grant))
+	return s.gate.Guard(r.Context(), httpgate.Unbounded(grant), func() bool {
+		if grant.Scope == "" { // no scope file closes it, but its key can be removed
+			_, err := s.gate.Below(r.Context(), httpgate.Token(r), grant.Root)
+			no, refused := errors.AsType[*auth.Refusal](err)
+			return refused && no.Code == string(token.UnknownKey)
+		}
+		return slices.ContainsFunc(parts, func(p clip.Part) bool { return s.gate.Hides(grant, p.Run.Broadcast, p.Run.ID) })
+	})
 }
 
 // withheld reports whether a run has to stay away from the relays, which would give it to whoever has its name now.

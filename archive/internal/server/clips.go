@@ -27,6 +27,7 @@ type clipQuery struct {
 	download bool
 	single   bool // the download is one file, even if the span goes on
 	list     bool
+	offAir   bool // a run is wanted with what it sent as a standby
 }
 
 func parseClipQuery(raw string) (q clipQuery, err error) {
@@ -34,8 +35,8 @@ func parseClipQuery(raw string) (q clipQuery, err error) {
 		return q, errors.New("the query cannot be read")
 	}
 	for key := range q.Values {
-		if !slices.Contains([]string{"from", "to", "run", "timeline", "video", "audio", "partial", "download", "list", "later", "jwt"}, key) { // a mistyped "from" would give hours
-			return q, fmt.Errorf("unknown parameter %.40q: want from, to, run, timeline, video, audio, partial, download or list", key)
+		if !slices.Contains([]string{"from", "to", "run", "timeline", "video", "audio", "partial", "download", "list", "off_air", "later", "jwt"}, key) { // a mistyped "from" would give hours
+			return q, fmt.Errorf("unknown parameter %.40q: want from, to, run, timeline, video, audio, partial, download, list or off_air", key)
 		}
 	}
 	if q.Get("run") != "" && q.Get("timeline") != "" {
@@ -61,6 +62,10 @@ func parseClipQuery(raw string) (q clipQuery, err error) {
 	} else if q.download, err = strconv.ParseBool(cmp.Or(q.Get("download"), "0")); err != nil {
 		return q, errors.New("download: want 1, 0 or " + singleFile)
 	}
+	q.offAir, err = strconv.ParseBool(cmp.Or(q.Get("off_air"), "0"))
+	if err != nil || q.offAir && q.Get("run") == "" {
+		return q, errors.New("off_air: want 1 or 0, together with run")
+	}
 	return q, nil
 }
 
@@ -71,7 +76,11 @@ func (q clipQuery) sources(runs []*store.Run) (all []clip.Source) {
 		all = clip.Timelines(runs)
 	} else {
 		for _, run := range runs {
-			all = append(all, clip.OfRun(run))
+			if q.offAir {
+				all = append(all, clip.OfRun(run))
+			} else if aired, ok := clip.OnAir(run); ok {
+				all = append(all, aired)
+			}
 		}
 	}
 	all = slices.DeleteFunc(all, func(s clip.Source) bool { return !s.Has(q.concerns) })
@@ -170,6 +179,10 @@ func (s *Server) clip(w http.ResponseWriter, r *http.Request) {
 	if tokenid.IsClip(grant.TokenID) {
 		q.Del("later") // the link to the rest would name other runs
 	}
+	if q.offAir && !s.owns(r, grant, broadcast) {
+		s.refuse(w, http.StatusForbidden, "off_air: what was never on the air is only for the owner of the recording")
+		return
+	}
 	sources := q.sources(s.readable(grant, broadcast))
 	if len(sources) == 0 {
 		s.refuse(w, http.StatusNotFound, "no such recording of audio or video")
@@ -212,7 +225,7 @@ func (s *Server) clip(w http.ResponseWriter, r *http.Request) {
 		return
 	}
 	_ = http.NewResponseController(w).SetWriteDeadline(time.Time{}) // cutting can take minutes
-	ctx, stop := s.guard(r.Context(), grant)
+	ctx, stop := s.guard(r, grant, parts)
 	defer stop()
 	d, err := s.clips.download(ctx, parts)
 	_ = http.NewResponseController(w).SetWriteDeadline(time.Now().Add(requestTimeout))

@@ -1,8 +1,11 @@
 package server
 
 import (
+	"cmp"
 	"context"
+	"encoding/json"
 	"errors"
+	"io/fs"
 	"os"
 	"time"
 
@@ -27,8 +30,11 @@ type reporter struct {
 	epoch   *inventory.Epoch // nil = none has begun
 	scanned time.Time
 
-	quietUntil time.Time // until when only news is reported; zero = the last exchange has left something to do
-	quietAt    uint64    // the revision of the owners in that exchange; each order to delete recordings raises it
+	withdrawals *inventory.Withdrawals // nil = they have yet to be read
+
+	quietUntil  time.Time // until when only news is reported; zero = the last exchange has left something to do
+	quietScopes uint64    // the revision of the scope file then; each withdrawal raises it
+	quietAt     uint64    // the revision of the owners in that exchange; each order to delete recordings raises it
 }
 
 // tell has the next report name a run that has begun or was deleted.
@@ -43,6 +49,7 @@ func (s *Server) tell(run *store.Run) {
 func (r *reporter) report(ctx context.Context, send apilink.SendInventory) error {
 	if r.epoch == nil {
 		r.epoch, r.scanned = inventory.Begin(r.store.All()), time.Now()
+		r.loadWithdrawals().BeginEpoch()
 	}
 	for range len(r.newsc) {
 		r.epoch.Note(<-r.newsc)
@@ -51,7 +58,7 @@ func (r *reporter) report(ctx context.Context, send apilink.SendInventory) error
 		r.epoch.Scan(r.store.All())
 		r.scanned = time.Now()
 	}
-	for first := true; first || r.epoch != nil && r.epoch.Behind(); first = false {
+	for first := true; first || r.epoch != nil && r.behind(); first = false {
 		if err := r.exchange(ctx, send); err != nil {
 			return err
 		}
@@ -62,12 +69,13 @@ func (r *reporter) report(ctx context.Context, send apilink.SendInventory) error
 func (r *reporter) exchange(ctx context.Context, send apilink.SendInventory) error {
 	report := r.epoch.Report()
 	report.Now, report.Applied = time.Now(), r.applied.Load()
-	if !r.epoch.Behind() && report.Applied == r.quietAt && report.Now.Before(r.quietUntil) {
+	scopes := *cmp.Or(r.gate.ScopeRev(), new(uint64))
+	if !r.behind() && report.Applied == r.quietAt && scopes == r.quietScopes && report.Now.Before(r.quietUntil) {
 		return nil
 	}
 	r.quietUntil = time.Time{}
 	report.Host, _ = os.Hostname() // it is optional
-	report.Twins = r.store.TwinIDs()
+	report.Twins, report.Withdrawals = r.store.TwinIDs(), r.withdrawals.Report()
 	orders, err := send(ctx, apitypes.Inventory{Archive: r.store.ID(), Report: report})
 	if err != nil {
 		return err
@@ -77,12 +85,40 @@ func (r *reporter) exchange(ctx context.Context, send apilink.SendInventory) err
 		return nil
 	}
 	r.epoch.Acknowledged(report, orders)
+	if r.withdrawals.Take(orders.Withdrawals) {
+		r.saveWithdrawals()
+	}
 	if len(orders.Delete) == 0 {
-		r.quietUntil, r.quietAt = report.Now.Add(idleEvery), report.Applied
+		r.quietUntil, r.quietAt, r.quietScopes = report.Now.Add(idleEvery), report.Applied, scopes
 	}
 	err = r.obey(ctx, orders.Delete)
 	r.confirm(orders.Owners)
 	return err
+}
+
+func (r *reporter) behind() bool { return r.epoch.Behind() || r.withdrawals.Behind() }
+
+// loadWithdrawals returns the archive's copy, which it reads the first time.
+func (r *reporter) loadWithdrawals() *inventory.Withdrawals {
+	if r.withdrawals != nil {
+		return r.withdrawals
+	}
+	r.withdrawals = new(inventory.Withdrawals)
+	doc, err := r.store.Withdrawals()
+	if err == nil {
+		err = json.Unmarshal(doc, r.withdrawals)
+	}
+	if err != nil && !errors.Is(err, fs.ErrNotExist) {
+		r.log.Warn("copy of the control API's withdrawals not read, so a restored store cannot apply them", "err", err)
+		r.withdrawals = new(inventory.Withdrawals)
+	}
+	return r.withdrawals
+}
+
+func (r *reporter) saveWithdrawals() {
+	if doc, err := json.Marshal(r.withdrawals); err == nil {
+		_ = r.store.SaveWithdrawals(doc) // the store logs its errors
+	}
 }
 
 // confirm stores the owners that the API has decided on.

@@ -12,27 +12,27 @@ import (
 // ErrDenied stands for a missing, wrong or unsuitable credential. Callers are not told which.
 var ErrDenied = errors.New("no access")
 
-// Account checks an account key, and returns the account's scope.
-func Account(ctx context.Context, in *store.Store, key string) (scope string, err error) {
+// Account checks an account key, and returns the account's scope and the id of the key.
+func Account(ctx context.Context, in *store.Store, key string) (scope, id string, err error) {
 	scope, ok := scopeOfKey(key)
 	if !ok {
-		return "", ErrDenied
+		return "", "", ErrDenied
 	}
 	a, err := in.Account(ctx, scope)
 	if errors.Is(err, store.ErrNotFound) {
-		return "", ErrDenied
+		return "", "", ErrDenied
 	}
 	if err != nil {
-		return "", err
+		return "", "", err
 	}
-	known := subtle.ConstantTimeCompare([]byte(a.SecretHash), []byte(Hash(key))) == 1
-	if !known {
-		known, err = in.HasAccountKey(ctx, scope, Hash(key))
+	if subtle.ConstantTimeCompare([]byte(a.SecretHash), []byte(Hash(key))) == 1 {
+		return scope, store.FirstKey, nil
 	}
-	if err == nil && !known {
+	id, err = in.AccountKeyID(ctx, scope, Hash(key))
+	if err == nil && id == "" {
 		err = ErrDenied
 	}
-	return scope, err
+	return scope, id, err
 }
 
 // StreamKey checks the key of an encoder.

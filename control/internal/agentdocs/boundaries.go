@@ -151,7 +151,7 @@ const maxRestored = 25_000
 
 func recentlyRestored(now, restored time.Time) bool {
 	age := now.Sub(restored)
-	return age >= 0 && age <= maxTokenLife
+	return age >= 0 && age <= rights.MaxLife
 }
 
 // tooManyRestored reports whether the scope file should name the streams, and cannot. t may be nil.

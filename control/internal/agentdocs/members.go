@@ -49,17 +49,17 @@ func (t *Snapshot) Member(secretHash string) *store.Member { return t.members[se
 // maxMemberReplayBytes limits the streams whose replays members may carry, in bytes of JSON in the scope file.
 const maxMemberReplayBytes = 512 << 10
 
-// memberReplays returns those streams by scope and name; all = none was left out. Of two entries for a stream the later counts.
+// memberReplays returns those streams by scope and name; all = none was left out. A stream's anonymous viewers come first.
 func memberReplays(wanted []store.MemberReplay) (allowed map[string]map[string]token.MemberReplay, all bool) {
 	fitting := fairShare(wanted, maxMemberReplayBytes, maxMemberReplayBytes, func(r store.MemberReplay) string { return r.Scope }, func(r store.MemberReplay) int {
-		return jsonLen(r.Namespace) + jsonLen(r.Stream) + len(`:{"stream":,"anonymous":true},`)
+		return jsonLen(r.Namespace) + jsonLen(r.Stream) + len(`:{"stream":,"also_anonymous":true},`)
 	})
 	allowed = make(map[string]map[string]token.MemberReplay)
 	for _, r := range fitting {
 		if allowed[r.Scope] == nil {
 			allowed[r.Scope] = make(map[string]token.MemberReplay)
 		}
-		allowed[r.Scope][r.Namespace] = token.MemberReplay{Stream: r.Stream, Anonymous: r.Anonymous}
+		allowed[r.Scope][r.Namespace] = token.MemberReplay{Stream: r.Stream, Anonymous: r.Anonymous, AlsoAnonymous: allowed[r.Scope][r.Namespace].Anonymous}
 	}
 	return allowed, len(fitting) == len(wanted)
 }

@@ -1,9 +1,27 @@
 package agentdocs
 
-import "github.com/moqmesh/moqmesh/token"
+import (
+	"time"
+
+	"github.com/moqmesh/moqmesh/internal/rights"
+	"github.com/moqmesh/moqmesh/token"
+)
 
 // PublicStreams returns the ids of the streams that anybody may watch without a token, by path. The map must not be changed.
 func (t *Snapshot) PublicStreams() map[string]string { return t.public() }
+
+// PublicSince returns from when on the media of the public streams that have been private is public, by path. The map must not be changed.
+func (t *Snapshot) PublicSince() map[string]time.Time { return t.publicSince() }
+
+func (d *streamDocs) findPublicSince() map[string]time.Time {
+	all := make(map[string]time.Time)
+	for _, r := range d.streams() {
+		if !r.PublicSince.IsZero() {
+			all[token.Join(r.Scope, r.Namespace)] = rights.Opening(r.PublicSince)
+		}
+	}
+	return all
+}
 
 // StreamsWithoutHLS returns the ids of the streams whose viewers get no HLS. The map must not be changed.
 func (t *Snapshot) StreamsWithoutHLS() map[string]bool { return t.withoutHLS() }

@@ -4,6 +4,7 @@ import (
 	"encoding/json"
 	"hash/crc32"
 	"sync"
+	"time"
 
 	"github.com/moqmesh/moqmesh/control/heartbeat"
 	"github.com/moqmesh/moqmesh/control/internal/ownership"
@@ -24,19 +25,20 @@ const usualUpstream = 48
 // streamDocs belong to one revision of the routes. Each is made when it is first needed, so that a burst of changes does not
 // have all of them made again for every change.
 type streamDocs struct {
-	streams    func() []store.Route
-	index      func() streamIndex
-	handovers  map[[2]string]ownership.Handover // by scope and name
-	boundaries func() boundaries
-	protected  func() (paths []string, all bool)
-	namespaces func() map[string]string
-	public     func() map[string]string
-	transcoded func() map[string]string
-	oneViewer  func() map[string]bool // ids of the streams whose seats are for one viewer each
-	withoutHLS func() map[string]bool
-	withRewind func() map[string]bool
-	allStreams func() bool // no route and no protected stream was left out
-	routes     sync.Map    // upstream -> func() json.RawMessage
+	streams     func() []store.Route
+	index       func() streamIndex
+	handovers   map[[2]string]ownership.Handover // by scope and name
+	boundaries  func() boundaries
+	protected   func() (paths []string, all bool)
+	namespaces  func() map[string]string
+	public      func() map[string]string
+	publicSince func() map[string]time.Time
+	transcoded  func() map[string]string
+	oneViewer   func() map[string]bool // ids of the streams whose seats are for one viewer each
+	withoutHLS  func() map[string]bool
+	withRewind  func() map[string]bool
+	allStreams  func() bool // no route and no protected stream was left out
+	routes      sync.Map    // upstream -> func() json.RawMessage
 }
 
 func newStreamDocs(v store.Shared) *streamDocs {
@@ -52,6 +54,7 @@ func newStreamDocs(v store.Shared) *streamDocs {
 		return allProtected && len(d.fitting(usualUpstream)) == len(d.streams())
 	})
 	d.public = sync.OnceValue(d.publicStreams)
+	d.publicSince = sync.OnceValue(d.findPublicSince)
 	d.transcoded = sync.OnceValue(d.transcodedStreams)
 	d.namespaces = sync.OnceValue(func() map[string]string {
 		names := make(map[string]string, len(d.streams()))
@@ -91,7 +94,9 @@ func (t *Snapshot) Namespaces() map[string]string {
 func (t *Snapshot) StreamsWithRewind() map[string]bool { return t.withRewind() }
 
 // OneViewer reports whether only one viewer may watch from each seat of a stream.
-func (t *Snapshot) OneViewer(stream string) bool { return t.oneViewer()[stream] }
+func (t *Snapshot) OneViewer(scope, stream string) bool {
+	return t.OneViewerSeats[scope] || t.oneViewer()[stream]
+}
 
 func scopeOfRoute(r store.Route) string { return r.Scope }
 

@@ -13,7 +13,7 @@ const (
 	keyAlgorithm = "ES256"
 	// KeyLead is how long relays know a new key before tokens are signed with it.
 	KeyLead = time.Minute
-	// maxTokenLife bounds the lifetime of tokens, and so how long an old key is kept.
+	// maxTokenLife bounds the lifetime of all tokens but tickets, and so how long an old key is kept at least.
 	maxTokenLife = 7 * 24 * time.Hour
 )
 
@@ -49,7 +49,7 @@ func (t *Snapshot) newestKey(now time.Time) (made time.Time) {
 
 // AddSigningKey adds a signing key unless there is one younger than age.
 func AddSigningKey(ctx context.Context, to *store.Store, now time.Time, age time.Duration) error {
-	key, err := newSigningKey(now)
+	key, err := NewSigningKey(now)
 	if err == nil {
 		_, err = to.AddSigningKey(ctx, key, age, maxTokenLife+KeyLead)
 	}
@@ -58,14 +58,15 @@ func AddSigningKey(ctx context.Context, to *store.Store, now time.Time, age time
 
 // RevokeSigningKeys replaces all signing keys with a new one, which is used at once.
 func RevokeSigningKeys(ctx context.Context, in *store.Store, now time.Time) error {
-	key, err := newSigningKey(now)
+	key, err := NewSigningKey(now)
 	if err != nil {
 		return err
 	}
 	return in.ReplaceSigningKeys(ctx, key)
 }
 
-func newSigningKey(now time.Time) (store.SigningKey, error) {
+// NewSigningKey makes a key for signing tokens.
+func NewSigningKey(now time.Time) (store.SigningKey, error) {
 	key, err := token.GenerateKey(keyAlgorithm, "", nil)
 	if err != nil {
 		return store.SigningKey{}, err

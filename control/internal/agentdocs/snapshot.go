@@ -5,6 +5,7 @@ import (
 	"fmt"
 	"maps"
 	"slices"
+	"strings"
 	"sync"
 	"time"
 
@@ -14,8 +15,8 @@ import (
 	"github.com/moqmesh/moqmesh/token"
 )
 
-// maxClosed limits the closed tokens in the scope file. Beyond it, a warning is logged and the accounts with the most
-// lose those that expire first. Agents are told to close their sessions anyway.
+// maxClosed limits the closed tokens in the scope file. Beyond it, a warning is logged, and for the accounts with the most one fact
+// for each stream stands in for those that expire first. That also closes valid tokens of the same age, until they are renewed.
 const maxClosed = 60_000
 
 // Snapshot holds the documents for agents, made from one state of the store. It is immutable.
@@ -33,7 +34,7 @@ type accountDocs struct {
 	scope         *heartbeat.Document
 	members       map[string]*store.Member // by the hash of their key
 	allClosed     bool                     // no closed token was left out
-	allRecordings bool                     // no public recording was left out, nor any stream that is rewound at members
+	allRecordings bool                     // no public recording was left out, no fact about a stream, nor any stream that is rewound at members
 }
 
 // truncated reports whether something did not fit into the documents.
@@ -70,20 +71,15 @@ func newAccountDocs(v store.Shared, streams *streamDocs, closedShare int) (*acco
 	}
 	recordings, allRecordings := publicRecordings(v.Restrictions)
 	replays, allReplays := memberReplays(v.MemberReplays)
+	closed, allClosed := fittingClosed(v.Closed, streams, closedShare)
+	facts, allFacts := streamFacts(v, streams, closed, allClosed)
 	for _, scope := range slices.Concat(v.Scopes, v.Suspended) {
 		account := streams.boundaries().accounts[scope]
 		account.MaxBroadcasts, account.MaxPublishBPS = v.Sending[scope].Broadcasts, v.Sending[scope].BPS
 		account.PublicRecordings, account.MemberReplays = recordings[scope], replays[scope]
+		account.OneViewer, account.Streams = v.OneViewerSeats[scope], facts[scope]
 		account.Closed = make(map[string]int64)
 		file.Scopes[scope] = account
-	}
-	fitting := func(all []store.Closed) []store.Closed {
-		return fairShare(all, cmp.Or(closedShare, maxClosed), maxClosed, func(c store.Closed) string { return c.Scope }, func(store.Closed) int { return 1 })
-	}
-	closed := fitting(v.Closed)
-	allClosed := len(closed) == len(v.Closed)
-	if !allClosed {
-		closed = fitting(closeDeleted(v.Closed, streams.namespaces()))
 	}
 	for _, c := range closed {
 		if account, ok := file.Scopes[c.Scope]; ok {
@@ -103,7 +99,27 @@ func newAccountDocs(v store.Shared, streams *streamDocs, closedShare int) (*acco
 	if err != nil {
 		return nil, err
 	}
-	return &accountDocs{file, &heartbeat.Document{Rev: v.Revisions.Scope, Content: content}, membersByHash(v.Members), allClosed, allRecordings && allReplays}, nil
+	return &accountDocs{file, &heartbeat.Document{Rev: v.Revisions.Scope, Content: content}, membersByHash(v.Members), allClosed, allRecordings && allReplays && allFacts}, nil
+}
+
+// fittingClosed returns the closed tokens that the scope file names; all = none was left out.
+func fittingClosed(closed []store.Closed, streams *streamDocs, share int) (named []store.Closed, all bool) {
+	fitting := func(some []store.Closed) []store.Closed {
+		return fairShare(some, cmp.Or(share, maxClosed), maxClosed, func(c store.Closed) string { return c.Scope }, func(store.Closed) int { return 1 })
+	}
+	if named = fitting(closed); len(named) == len(closed) {
+		return named, true
+	}
+	// Anonymous viewers go last, since each who leaves a limited stream is closed and can take another token anyway.
+	var withdrawn, anonymous []store.Closed
+	for _, c := range closeDeleted(closed, streams.namespaces()) {
+		if c.Issued.IsZero() && !strings.HasSuffix(c.ID, ".") {
+			anonymous = append(anonymous, c)
+		} else {
+			withdrawn = append(withdrawn, c)
+		}
+	}
+	return fitting(append(withdrawn, anonymous...)), false
 }
 
 // Written are the revisions of the documents that an agent has written.

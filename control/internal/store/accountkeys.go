@@ -5,6 +5,8 @@ import (
 	"database/sql"
 	"errors"
 	"time"
+
+	"github.com/moqmesh/moqmesh/internal/controlapi/apitypes"
 )
 
 // MaxAccountKeys limits the keys of an account, besides the first.
@@ -60,21 +62,70 @@ func (s accountTables) AccountKeys(ctx context.Context, scope string) ([]Account
 	return append(all, more...), explain("list account keys", err)
 }
 
-// HasAccountKey reports whether an account has a key, other than its first, with this hash.
-func (s accountTables) HasAccountKey(ctx context.Context, scope, secretHash string) (bool, error) {
-	k, err := scanAccountKey(s.read.QueryRowContext(ctx, `SELECT `+accountKeyColumns+` FROM account_keys WHERE secret_hash = $1`, secretHash).Scan)
+// AccountKeyID returns the id of an account's key, other than its first, that has this hash; "" = there is none.
+func (s accountTables) AccountKeyID(ctx context.Context, scope, secretHash string) (id string, err error) {
+	err = s.read.QueryRowContext(ctx, `SELECT id FROM account_keys WHERE secret_hash = $1 AND scope = $2`, secretHash, scope).Scan(&id)
 	if errors.Is(err, sql.ErrNoRows) {
-		return false, nil
+		return "", nil
 	}
-	return k.Scope == scope, explain("read account key", err)
+	return id, explain("read account key", err)
 }
 
-// RemoveAccountKey deletes a key. What it was used for stays.
-func (s accountTables) RemoveAccountKey(ctx context.Context, scope, id string) error {
+// RemoveAccountKey deletes a key. Unless keepIssued is set, it also closes the tokens and deletes the stream keys that were made with it.
+func (s accountTables) RemoveAccountKey(ctx context.Context, now time.Time, scope, id string, keepIssued bool) error {
 	return s.change(ctx, "remove account key", func(tx *sql.Tx) error {
-		if id == FirstKey {
-			return changed(tx.ExecContext(ctx, `UPDATE accounts SET secret_hash = '' WHERE scope = $1 AND secret_hash <> ''`, scope))
+		if err := removeAccountKey(ctx, tx, scope, id); err != nil {
+			return err
 		}
-		return changed(tx.ExecContext(ctx, `DELETE FROM account_keys WHERE id = $1 AND scope = $2`, id, scope))
+		if keepIssued {
+			return noteWithdrawal(ctx, tx, now, apitypes.Withdrawn{Kind: keyRetired, Scope: scope, ID: id})
+		}
+		if err := closeIssued(ctx, tx, now, scope, id); err != nil {
+			return err
+		}
+		return noteWithdrawal(ctx, tx, now, apitypes.Withdrawn{Kind: keyRemoved, Scope: scope, ID: id})
 	})
+}
+
+func removeAccountKey(ctx context.Context, tx *sql.Tx, scope, id string) error {
+	if err := lockAccount(ctx, tx, scope); err != nil {
+		return err
+	}
+	if id == FirstKey {
+		return changed(tx.ExecContext(ctx, `UPDATE accounts SET secret_hash = '' WHERE scope = $1 AND secret_hash <> ''`, scope))
+	}
+	return changed(tx.ExecContext(ctx, `DELETE FROM account_keys WHERE id = $1 AND scope = $2`, id, scope))
+}
+
+// closeIssued ends what a key of a locked account has issued, and the tokens whose issuer is unknown.
+func closeIssued(ctx context.Context, tx *sql.Tx, now time.Time, scope, key string) error {
+	const (
+		tokens = `tokens WHERE tokens.scope = $1 AND issuer IN ($2, 'unknown')`
+		keys   = `stream_keys JOIN streams ON streams.id = stream WHERE streams.scope = $1 AND issuer = $2`
+	)
+	streams, err := list(ctx, tx, text, `SELECT stream FROM `+tokens+` UNION SELECT stream FROM `+keys+` ORDER BY 1`, scope, key)
+	if err != nil {
+		return err
+	}
+	for _, id := range streams { // renewals wait, and then find their token closed
+		if err := lockStream(ctx, tx, id); err != nil && !errors.Is(err, ErrNotFound) {
+			return err
+		}
+	}
+	if _, err := tx.ExecContext(ctx, `DELETE FROM seats WHERE (stream, subject) IN (SELECT stream, subject FROM `+tokens+` AND publisher = 0)`, scope, key); err != nil {
+		return err
+	}
+	made, err := list(ctx, tx, func(scan func(...any) error) (k StreamKey, err error) {
+		err = scan(&k.Stream, &k.ID)
+		return k, err
+	}, `SELECT stream, stream_keys.id FROM `+keys, scope, key)
+	if err != nil {
+		return err
+	}
+	for _, k := range made {
+		if err := removeStreamKey(ctx, tx, now, k.Stream, k.ID); err != nil {
+			return err
+		}
+	}
+	return closeTokens(ctx, tx, now, `scope = $2 AND issuer IN ($3, 'unknown')`, scope, key)
 }

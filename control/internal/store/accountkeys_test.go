@@ -22,16 +22,16 @@ func testAccountKeys(t *testing.T, s *Store) {
 		t.Errorf("AccountKeys = %v, %s", err, cmp.Diff(want, got))
 	}
 	for scope, want := range map[string]bool{"tn_a": true, "tn_b": false} {
-		if has, err := s.HasAccountKey(t.Context(), scope, "j"); err != nil || has != want {
+		if has, err := s.AccountKeyID(t.Context(), scope, "j"); err != nil || (has == "key_a") != want {
 			t.Errorf("%s has the key of tn_a: %v, %v", scope, has, err)
 		}
 	}
 	for _, id := range []string{FirstKey, "key_a"} {
-		if err := s.RemoveAccountKey(t.Context(), "tn_c", id); !errors.Is(err, ErrNotFound) {
+		if err := s.RemoveAccountKey(t.Context(), noon, "tn_c", id, false); !errors.Is(err, ErrNotFound) {
 			t.Errorf("%s of no account is removed: %v", id, err)
 		}
-		must(t, s.RemoveAccountKey(t.Context(), "tn_a", id))
-		if err := s.RemoveAccountKey(t.Context(), "tn_a", id); !errors.Is(err, ErrNotFound) {
+		must(t, s.RemoveAccountKey(t.Context(), noon, "tn_a", id, false))
+		if err := s.RemoveAccountKey(t.Context(), noon, "tn_a", id, false); !errors.Is(err, ErrNotFound) {
 			t.Errorf("%s is removed twice: %v", id, err)
 		}
 	}

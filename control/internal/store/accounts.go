@@ -20,9 +20,10 @@ type Account struct {
 	Created    time.Time
 	Suspended  *time.Time // since when relays refuse its tokens; nil = they do not
 	Limits
-	OneViewer bool // only one viewer may watch from each seat of its streams
-	Retention Retention
-	Sending   apitypes.SendLimits
+	OneViewer   bool // only one viewer may watch from each seat of its streams
+	SharedSeats bool // several may, although its viewers are limited
+	Retention   Retention
+	Sending     apitypes.SendLimits
 }
 
 // Retention is how much archives keep of an account's recordings; nil = as the archive is set.
@@ -56,7 +57,7 @@ func (e *LimitError) Error() string {
 }
 
 const accountColumns = `scope, name, secret_hash, created_ms, suspended_ms, max_streams, max_viewers, max_month_bytes, over_limit, one_viewer,
-	max_recording_bytes, max_recording_age_s, max_transcoded_streams, max_broadcasts, max_publish_bps`
+	max_recording_bytes, max_recording_age_s, max_transcoded_streams, max_broadcasts, max_publish_bps, shared_seats`
 
 func (a Account) values() []any {
 	var suspended sql.Null[int64]
@@ -65,15 +66,16 @@ func (a Account) values() []any {
 	}
 	return []any{a.Scope, a.Name, a.SecretHash, toMs(a.Created), suspended, nullable(a.Streams), nullable(a.Viewers), nullable(a.MonthBytes),
 		sql.Null[string]{V: a.OverLimit, Valid: a.OverLimit != ""}, flag(a.OneViewer), nullable(a.Retention.Bytes), nullable(a.Retention.AgeSeconds), nullable(a.Transcoded),
-		nullable(a.Sending.Broadcasts), nullable(a.Sending.BPS)}
+		nullable(a.Sending.Broadcasts), nullable(a.Sending.BPS), flag(a.SharedSeats)}
 }
 
 func scanAccount(scan func(...any) error) (a Account, err error) {
 	var created int64
 	var suspended, streams, viewers, bytes, transcoded sql.Null[int64]
 	var over sql.Null[string]
-	var oneViewer, keptBytes, keptAge, broadcasts, bps sql.Null[int64]
-	err = scan(&a.Scope, &a.Name, &a.SecretHash, &created, &suspended, &streams, &viewers, &bytes, &over, &oneViewer, &keptBytes, &keptAge, &transcoded, &broadcasts, &bps)
+	var oneViewer, keptBytes, keptAge, broadcasts, bps, shared sql.Null[int64]
+	err = scan(&a.Scope, &a.Name, &a.SecretHash, &created, &suspended, &streams, &viewers, &bytes, &over, &oneViewer, &keptBytes, &keptAge, &transcoded, &broadcasts, &bps, &shared)
+	a.SharedSeats = shared.V != 0
 	a.Sending = apitypes.SendLimits{Broadcasts: pointer(broadcasts), BPS: pointer(bps)}
 	a.OneViewer, a.Retention = oneViewer.V != 0, Retention{pointer(keptBytes), pointer(keptAge)}
 	a.Created, a.Limits = fromMs(created), Limits{pointer(streams), pointer(viewers), pointer(bytes), over.V, pointer(transcoded)}
@@ -90,7 +92,7 @@ func (s accountTables) AddAccount(ctx context.Context, a Account) error {
 		if err := room(ctx, tx, MaxAccounts, `SELECT COUNT(*) FROM accounts`); err != nil {
 			return err
 		}
-		_, err := tx.ExecContext(ctx, `INSERT INTO accounts (`+accountColumns+`) VALUES ($1, $2, $3, $4, $5, $6, $7, $8, $9, $10, $11, $12, $13, $14, $15)`, a.values()...)
+		_, err := tx.ExecContext(ctx, `INSERT INTO accounts (`+accountColumns+`) VALUES ($1, $2, $3, $4, $5, $6, $7, $8, $9, $10, $11, $12, $13, $14, $15, $16)`, a.values()...)
 		if err != nil {
 			return err
 		}
@@ -127,14 +129,19 @@ func (s accountTables) UpdateAccount(ctx context.Context, now time.Time, scope s
 		edit(&a)
 		v := a.values()
 		_, err := tx.ExecContext(ctx, `UPDATE accounts SET name = $1, suspended_ms = $2, max_streams = $3, max_viewers = $4, max_month_bytes = $5, over_limit = $6, one_viewer = $7,
-			max_recording_bytes = $8, max_recording_age_s = $9, max_transcoded_streams = $10, max_broadcasts = $11, max_publish_bps = $12 WHERE scope = $13`,
-			v[1], v[4], v[5], v[6], v[7], v[8], flag(a.OneViewer), v[10], v[11], v[12], v[13], v[14], scope)
+			max_recording_bytes = $8, max_recording_age_s = $9, max_transcoded_streams = $10, max_broadcasts = $11, max_publish_bps = $12, shared_seats = $13 WHERE scope = $14`,
+			v[1], v[4], v[5], v[6], v[7], v[8], flag(a.OneViewer), v[10], v[11], v[12], v[13], v[14], v[15], scope)
 		if err != nil {
 			return err
 		}
 		limited, err := limitTranscoding(ctx, tx, a)
 		if err != nil {
 			return err
+		}
+		if was.Suspended == nil && a.Suspended != nil {
+			if err := noteWithdrawal(ctx, tx, now, apitypes.Withdrawn{Kind: accountStopped, Scope: scope}); err != nil {
+				return err
+			}
 		}
 		if err := bump(ctx, tx, scopeRevision, now); err != nil || was.OneViewer == a.OneViewer && !limited {
 			return err
@@ -161,7 +168,7 @@ func (s accountTables) RemoveAccount(ctx context.Context, now time.Time, scope s
 		if err := closeTokens(ctx, tx, now, `scope = $2`, scope); err != nil {
 			return err
 		}
-		if err := bump(ctx, tx, scopeRevision, now); err != nil {
+		if err := noteWithdrawal(ctx, tx, now, apitypes.Withdrawn{Kind: accountStopped, Scope: scope}); err != nil {
 			return err
 		}
 		return bump(ctx, tx, routesRevision, now)

@@ -22,7 +22,7 @@ var tables = []string{
 	"private_periods", "recording_choices",
 	"members", // without their tickets, which a restore would make valid again
 	"region_prices", "receipts", "timelines", "timeline_parts",
-	"price_changes",
+	"price_changes", "withdrawals",
 }
 
 // since names the schema that brought a table, for those that the first one lacks.
@@ -34,7 +34,7 @@ var since = map[string]int64{
 	"members":         20,
 	"private_periods": 27, "recording_choices": 27,
 	"region_prices": 29, "receipts": 30, "timelines": 32, "timeline_parts": 32,
-	"price_changes": 36,
+	"price_changes": 36, "withdrawals": 39,
 }
 
 // tablesOf returns the tables of a schema.
@@ -159,6 +159,9 @@ func (s *database) Restore(ctx context.Context, now time.Time, from io.Reader) e
 	}
 	err := s.refill(ctx, now, h.Schema, incidental, func(tx *sql.Tx) error {
 		if err := s.fill(ctx, tx, tables, in); err != nil {
+			return err
+		}
+		if err := noteBackupTime(ctx, tx, h.At); err != nil {
 			return err
 		}
 		return noteRestore(ctx, tx, now)

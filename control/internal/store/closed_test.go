@@ -20,7 +20,7 @@ func testClosedSince(t *testing.T, s *Store) {
 		expires := now.Add(time.Duration(1+random.IntN(20)) * time.Minute)
 		switch kind := random.IntN(10); kind {
 		case 0, 1: // by an older program, or by a transaction that began long ago
-			_, err := s.write.ExecContext(ctx, `INSERT INTO closed VALUES ($1, 'tn_a', $2, $3)`, id, toMs(expires), []any{nil, 1}[kind])
+			_, err := s.write.ExecContext(ctx, `INSERT INTO closed (id, scope, expires_ms, after_rev) VALUES ($1, 'tn_a', $2, $3)`, id, toMs(expires), []any{nil, 1}[kind])
 			must(t, err)
 			must(t, bump(ctx, s.write, scopeRevision, now))
 		case 2, 3:
@@ -48,7 +48,7 @@ func TestClosedTokensAreReadAgainAfterARestore(t *testing.T) {
 	closing := func(id string) *Store {
 		s := open(t, filepath.Join(t.TempDir(), "db"))
 		must(t, fillStream(ctx, s, 1, 0, 0))
-		_, err := s.write.ExecContext(ctx, `INSERT INTO closed VALUES ('oldest', 'tn_a', $1, 1), ($2, 'tn_a', $1 + 1, 1)`, toMs(minute(60)), id)
+		_, err := s.write.ExecContext(ctx, `INSERT INTO closed (id, scope, expires_ms, after_rev) VALUES ('oldest', 'tn_a', $1, 1), ($2, 'tn_a', $1 + 1, 1)`, toMs(minute(60)), id)
 		must(t, err)
 		return s
 	}

@@ -58,7 +58,7 @@ func (s *Store) TurnEnds(ctx context.Context, stream, subject string) (*time.Tim
 
 // Failed reports whether err is a failure of the database, as opposed to an answer.
 func Failed(err error) bool {
-	for _, known := range []error{nil, ErrNotFound, ErrExists, ErrTooMany, ErrCrowded, ErrEnded, ErrLost, ErrStillPrivate, context.Canceled} {
+	for _, known := range []error{nil, ErrNotFound, ErrExists, ErrTooMany, ErrCrowded, ErrEnded, ErrLost, ErrLeft, ErrStillPrivate, context.Canceled} {
 		if errors.Is(err, known) {
 			return false
 		}

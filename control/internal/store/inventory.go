@@ -50,10 +50,12 @@ func (s Inventory) Recordings(ctx context.Context, scope, of, after string, limi
 func (s Inventory) Locate(ctx context.Context, id string) (r apitypes.ListedRecording, archives []string, err error) {
 	archives, err = list(ctx, s.db.read, func(scan func(...any) error) (archive string, err error) {
 		var live bool
-		err = scan(&archive, &r.Stream, &r.Broadcast, &r.Run, &live)
-		r.Live = r.Live || live
+		var first, last int64
+		err = scan(&archive, &r.Stream, &r.Broadcast, &r.Run, &live, &first, &last)
+		r.Live, r.First, r.Last = r.Live || live, fromMs(first), fromMs(last)
 		return archive, err
-	}, `SELECT archive, CASE WHEN owner = scope THEN '' ELSE owner END, broadcast, run, live <> 0 FROM recordings WHERE id = $1 AND ordered_by = '' AND `+notStale, id)
+	}, `SELECT archive, CASE WHEN owner = scope THEN '' ELSE owner END, broadcast, run, live <> 0, first_ms, last_ms
+		FROM recordings WHERE id = $1 AND ordered_by = '' AND `+notStale, id)
 	if err == nil && len(archives) == 0 {
 		err = ErrNotFound
 	}

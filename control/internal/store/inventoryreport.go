@@ -37,7 +37,12 @@ func (s Inventory) Report(ctx context.Context, now time.Time, archive string, r 
 		return orders, nil
 	}
 	orders.Seq, orders.Timelines = seq, true
-	if len(r.Runs)+len(r.Gone) > 0 || r.Complete || r.Applied != applied || now.Sub(fromMs(seen)).Abs() >= seenEvery {
+	// The sequence number rises with these too, so that a store which has lost them asks for a new epoch.
+	withdrawals, err := hasWithdrawalsFor(ctx, s.db.read, r.Withdrawals)
+	if err != nil {
+		return orders, explain("read withdrawals", err)
+	}
+	if len(r.Runs)+len(r.Gone) > 0 || withdrawals || r.Complete || r.Applied != applied || now.Sub(fromMs(seen)).Abs() >= seenEvery {
 		orders.Seq++
 		if orders.Owners, err = confirmOwners(ctx, s.db.read, now, r); err != nil {
 			return orders, explain("find owners of recordings", err)
@@ -124,7 +129,11 @@ func (s Inventory) save(ctx context.Context, tx *sql.Tx, now time.Time, archive 
 	if err != nil {
 		return err
 	}
-	revise, err := s.changesRestrictions(ctx, tx, archive, runs)
+	revise, err := s.changesAccess(ctx, tx, archive, runs)
+	if err != nil {
+		return err
+	}
+	outgrown, err := s.closeOutgrown(ctx, tx, now, archive, runs)
 	if err != nil {
 		return err
 	}
@@ -143,7 +152,7 @@ func (s Inventory) save(ctx context.Context, tx *sql.Tx, now time.Time, archive 
 			return err
 		}
 	}
-	if revise || closed {
+	if revise || closed || outgrown > 0 {
 		return reviseAccess(ctx, tx, now)
 	}
 	return nil

@@ -171,6 +171,9 @@ func (s Members) Remove(ctx context.Context, now time.Time, id string) error {
 		if _, err := tx.ExecContext(ctx, `DELETE FROM cordons WHERE node = $1`, id); err != nil {
 			return err
 		}
+		if err := noteWithdrawal(ctx, tx, now, apitypes.Withdrawn{Kind: memberRemoved, ID: id}); err != nil {
+			return err
+		}
 		_, err := tx.ExecContext(ctx, `DELETE FROM members WHERE removed_ms <=
 			(SELECT removed_ms FROM members WHERE removed_ms IS NOT NULL ORDER BY removed_ms DESC LIMIT 1 OFFSET $1)`, maxRemoved)
 		return err

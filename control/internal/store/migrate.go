@@ -38,7 +38,7 @@ func (s *database) Migrate(ctx context.Context) error {
 		}
 		err = whileLocked(ctx, func() error { _, err := p.Up(ctx); return err })
 		if err == nil {
-			return nil
+			return s.holdPublicStreams(ctx, time.Now())
 		}
 		// PostgreSQL serializes them with a lock. With an SQLite file, one program makes a step and the others continue
 		// from there.

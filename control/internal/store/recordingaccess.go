@@ -8,8 +8,8 @@ import (
 	"slices"
 	"time"
 
-	"github.com/moqmesh/moqmesh/control/internal/ownership"
 	"github.com/moqmesh/moqmesh/internal/controlapi/apitypes"
+	"github.com/moqmesh/moqmesh/internal/rights"
 )
 
 // maxPrivatePeriods limits those of a stream. Beyond it the oldest two are joined, which closes what was recorded between them.
@@ -32,21 +32,34 @@ func reviseAccess(ctx context.Context, tx *sql.Tx, now time.Time) error {
 	return bump(ctx, tx, recordingsRevision, now)
 }
 
-// changeAccess does what follows when a locked stream becomes public or private, or its viewers may no longer rewind. It sets
-// v.Restricted, which the caller saves.
+// changeAccess does what follows when access to a locked stream changes. It sets v.Restricted and v.PublicSince, which the caller saves.
 func (s *database) changeAccess(ctx context.Context, tx *sql.Tx, now time.Time, was Stream, v *Stream) (err error) {
 	switch {
 	case was.Public && !v.Public:
-		err = s.makePrivate(ctx, tx, now, v.ID)
+		v.PublicSince, err = time.Time{}, s.makePrivate(ctx, tx, now, v.ID)
 	case !was.Public && v.Public:
-		v.Restricted, err = true, endPrivatePeriod(ctx, tx, now, v.ID)
+		v.Restricted, v.PublicSince, err = true, fromMs(toMs(now)), endPrivatePeriod(ctx, tx, now, v.ID)
 	case v.Public && was.Rewind && !v.Rewind: // anonymous tokens that are still valid have the right
 		v.Restricted = true
 	}
-	if err != nil || !v.Restricted || was.Public == v.Public && was.Rewind == v.Rewind {
+	if err == nil && (was.Public || was.Unconfirmed && !v.Unconfirmed) && !v.Public {
+		err = narrow(ctx, tx, now, *v, madePrivate, "")
+	}
+	if err == nil && was.Rewind && !v.Rewind {
+		err = narrow(ctx, tx, now, *v, rewindOff, "")
+	}
+	if err != nil || was.Public == v.Public && was.Rewind == v.Rewind && was.oneViewer() == v.oneViewer() {
 		return err
 	}
 	return reviseAccess(ctx, tx, now)
+}
+
+// narrow notes a withdrawal about a locked stream, and closes the clips that follow its shows.
+func narrow(ctx context.Context, tx *sql.Tx, now time.Time, v Stream, kind, id string) error {
+	if err := closeFollowers(ctx, tx, now, v.ID); err != nil {
+		return err
+	}
+	return noteWithdrawal(ctx, tx, now, apitypes.Withdrawn{Kind: kind, Scope: v.Scope, Stream: v.ID, ID: id})
 }
 
 // makePrivate begins a private period, and sends the anonymous viewers away.
@@ -59,6 +72,10 @@ func (s *database) makePrivate(ctx context.Context, tx *sql.Tx, now time.Time, s
 	if _, err := tx.ExecContext(ctx, `UPDATE streams SET private_ms = $1 WHERE id = $2`, toMs(now), stream); err != nil {
 		return err
 	}
+	return endAnonymousViewers(ctx, tx, now, stream)
+}
+
+func endAnonymousViewers(ctx context.Context, tx *sql.Tx, now time.Time, stream string) error {
 	if err := endSeatsOf(ctx, tx, now, stream, AnonymousPrefix); err != nil {
 		return err
 	}
@@ -71,10 +88,10 @@ func endPrivatePeriod(ctx context.Context, tx *sql.Tx, now time.Time, stream str
 	if err := tx.QueryRowContext(ctx, `SELECT COALESCE(private_ms, 0) FROM streams WHERE id = $1`, stream).Scan(&since); err != nil {
 		return err
 	}
-	return addPrivatePeriod(ctx, tx, stream, ownership.Period{From: since, Until: max(since+1, toMs(now))})
+	return addPrivatePeriod(ctx, tx, stream, rights.Period{From: since, Until: max(since+1, toMs(now))})
 }
 
-func addPrivatePeriod(ctx context.Context, tx *sql.Tx, stream string, p ownership.Period) error {
+func addPrivatePeriod(ctx context.Context, tx *sql.Tx, stream string, p rights.Period) error {
 	_, err := tx.ExecContext(ctx, `INSERT INTO private_periods (stream, from_ms, until_ms) VALUES ($1, $2, $3)
 		ON CONFLICT (stream, from_ms) DO UPDATE SET until_ms = excluded.until_ms WHERE excluded.until_ms > private_periods.until_ms`, stream, p.From, p.Until)
 	if err != nil {
@@ -119,6 +136,9 @@ func choose(ctx context.Context, tx *sql.Tx, now time.Time, owner string, ids []
 	for _, id := range ids {
 		_, err = tx.ExecContext(ctx, `INSERT INTO recording_choices (id, stream, public, at_ms) VALUES ($1, $2, $3, $4)
 			ON CONFLICT (id) DO UPDATE SET public = excluded.public, at_ms = excluded.at_ms`, id, owner, flag(public), toMs(now))
+		if err == nil && !public {
+			err = narrow(ctx, tx, now, v, recordingClosed, id)
+		}
 		if err != nil {
 			return err
 		}
@@ -141,7 +161,10 @@ func (s Inventory) SetAllPublic(ctx context.Context, now time.Time, stream strin
 		if public { // a private stream's present period begins anew
 			_, err = tx.ExecContext(ctx, `UPDATE streams SET private_ms = $1 WHERE id = $2`, toMs(now), stream)
 		} else {
-			err = addPrivatePeriod(ctx, tx, stream, ownership.Period{Until: toMs(now)})
+			err = addPrivatePeriod(ctx, tx, stream, rights.Period{Until: toMs(now)})
+		}
+		if err == nil && !public {
+			err = narrow(ctx, tx, now, v, recordingsClosed, "")
 		}
 		if err != nil {
 			return err
@@ -168,31 +191,6 @@ func restrict(ctx context.Context, tx *sql.Tx, now time.Time, v Stream, restrict
 	return changeRoute(ctx, tx, now, v.Scope, v.Namespace)
 }
 
-// changesRestrictions reports whether a run of a restricted public stream has begun or ended. Call it before the runs are saved.
-func (s Inventory) changesRestrictions(ctx context.Context, tx *sql.Tx, archive string, runs []apitypes.ReportedRun) (bool, error) {
-	var owners, ids []string
-	for _, run := range runs {
-		owners, ids = append(owners, run.Owner.ID), append(ids, run.ID)
-	}
-	among, arg := s.db.among("id", owners)
-	restricted, err := list(ctx, tx, text, `SELECT id FROM streams WHERE `+among+` AND restricted <> 0 AND public <> 0`, arg)
-	if err != nil || len(restricted) == 0 {
-		return false, err
-	}
-	wasLive := make(map[string]bool)
-	among, arg = s.db.among("id", ids)
-	_, err = list(ctx, tx, func(scan func(...any) error) (id string, err error) {
-		var live bool
-		err = scan(&id, &live)
-		wasLive[id] = live
-		return id, err
-	}, `SELECT id, live <> 0 FROM recordings WHERE `+among+` AND archive = $2`, arg, archive)
-	return slices.ContainsFunc(runs, func(run apitypes.ReportedRun) bool {
-		live, known := wasLive[run.ID]
-		return slices.Contains(restricted, run.Owner.ID) && (!known || live != run.Live)
-	}), err
-}
-
 // restrictions returns those of all public streams.
 func (s *database) restrictions(ctx context.Context, q querier) ([]Restriction, error) {
 	const restricted = `streams.restricted <> 0 AND streams.public <> 0`
@@ -211,23 +209,23 @@ func (s *database) restrictions(ctx context.Context, q querier) ([]Restriction, 
 func (s *database) publicRecordings(ctx context.Context, q querier, where string, args ...any) (map[string][]string, error) {
 	type recording struct {
 		id, stream string
-		recorded   ownership.Period
-		choice     *ownership.Choice
+		recorded   rights.Period
+		choice     *rights.Choice
 	}
-	private := make(map[string][]ownership.Period)
+	private := make(map[string][]rights.Period)
 	all, err := list(ctx, q, func(scan func(...any) error) (r recording, err error) {
 		var live bool
 		var privateSince, chosen, chosenAt sql.Null[int64]
 		err = scan(&r.id, &r.stream, &r.recorded.From, &r.recorded.Until, &live, &privateSince, &chosen, &chosenAt)
 		if live {
-			r.recorded.Until = ownership.Forever
+			r.recorded.Until = rights.Forever
 		}
 		if chosen.Valid {
-			r.choice = &ownership.Choice{Public: chosen.V != 0, At: chosenAt.V}
+			r.choice = &rights.Choice{Public: chosen.V != 0, At: chosenAt.V}
 		}
 		private[r.stream] = nil
 		if privateSince.Valid {
-			private[r.stream] = []ownership.Period{{From: privateSince.V, Until: ownership.Forever}}
+			private[r.stream] = []rights.Period{{From: privateSince.V, Until: rights.Forever}}
 		}
 		return r, err
 	}, `SELECT recordings.id, owner, MIN(began_ms), MAX(last_ms), MAX(live) <> 0,
@@ -239,14 +237,14 @@ func (s *database) publicRecordings(ctx context.Context, q querier, where string
 	}
 	among, arg := s.among("stream", slices.Collect(maps.Keys(private)))
 	_, err = list(ctx, q, func(scan func(...any) error) (stream string, err error) {
-		var p ownership.Period
+		var p rights.Period
 		err = scan(&stream, &p.From, &p.Until)
 		private[stream] = append(private[stream], p)
 		return stream, err
 	}, `SELECT stream, from_ms, until_ms FROM private_periods WHERE `+among, arg)
 	public := make(map[string][]string)
 	for _, r := range all {
-		if ownership.IsPublic(r.recorded, r.choice, private[r.stream]) {
+		if rights.IsPublic(r.recorded, r.choice, private[r.stream]) {
 			public[r.stream] = append(public[r.stream], r.id)
 		}
 	}

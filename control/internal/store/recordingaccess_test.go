@@ -6,8 +6,8 @@ import (
 	"testing"
 	"time"
 
-	"github.com/moqmesh/moqmesh/control/internal/ownership"
 	"github.com/moqmesh/moqmesh/internal/controlapi/apitypes"
+	"github.com/moqmesh/moqmesh/internal/rights"
 )
 
 // studio is a stream that records. Changes of streams take the real time, so its runs are placed around that.
@@ -107,7 +107,7 @@ func testPrivatePeriodsAreJoined(t *testing.T, s *Store) {
 	must(t, err)
 	defer func() { must(t, tx.Rollback()) }()
 	must(t, s.insertAll(t.Context(), tx, `private_periods (stream, from_ms, until_ms)`, "", rows))
-	must(t, addPrivatePeriod(t.Context(), tx, "st_a", ownership.Period{From: 1 << 40, Until: 1 << 41}))
+	must(t, addPrivatePeriod(t.Context(), tx, "st_a", rights.Period{From: 1 << 40, Until: 1 << 41}))
 	var count, firstEnd int
 	must(t, tx.QueryRowContext(t.Context(), `SELECT COUNT(*), MAX(CASE WHEN from_ms = 0 THEN until_ms END) FROM private_periods`).Scan(&count, &firstEnd))
 	if count != maxPrivatePeriods || firstEnd != 15 {
@@ -144,8 +144,6 @@ func testPrivateStreamEndsAnonymousSeats(t *testing.T, s *Store) {
 	must(t, s.KickViewers(t.Context(), now, "tn_a", "st_a"))
 	expect("anna", "anybody")
 	must(t, s.RemoveStream(t.Context(), now, "tn_a", "st_a"))
-	expect("anna", "anybody", "camera")
-	must(t, s.Kick(t.Context(), now, "tn_a", "c-link"))
 	expect("anna", "anybody", "c-link", "camera")
 }
 

@@ -8,6 +8,8 @@ import (
 	"slices"
 	"strings"
 	"time"
+
+	"github.com/moqmesh/moqmesh/internal/rights"
 )
 
 // Route is a broadcast that relays may have to pull from their upstream.
@@ -17,27 +19,32 @@ type Route struct {
 	Turns            bool      // the length of a viewer's turn is limited
 	Protected        bool      // relays pull it over two routes
 	Public           bool      // viewers need no key
-	OneViewer        bool      // for each seat, as the stream or its account says
+	OneViewer        bool      // for each seat, as the stream or its account has asked, or because its seats are limited
 	Record, Rewind   bool      // see [Stream]
 	RecordSince      time.Time // when Record was last switched on; zero = unknown
 	Seats            bool      // their number is limited
 	Transcode        bool      // see [Stream]
 	Region           string    // see [Stream]
 	Restricted       bool      // see [Stream]
+	Unconfirmed      bool      // see [Stream]
+	PublicSince      time.Time // see [Stream]
 	NoHLS            bool      // see [Stream.RefusesHLS]
 }
 
 const selectRoutes = `SELECT scope, namespace, id, turn_ms IS NOT NULL, COALESCE(protected, 0) <> 0, public <> 0,
 	COALESCE(one_viewer, 0) <> 0 OR (SELECT COALESCE(accounts.one_viewer, 0) FROM accounts WHERE accounts.scope = streams.scope) <> 0,
 	COALESCE(recorded, 0) <> 0, COALESCE(rewind, 0) <> 0, recorded_ms, seats, COALESCE(transcoded, 0) <> 0, COALESCE(region, ''),
-	COALESCE(hls_access, ''), COALESCE(restricted, 0) <> 0 FROM streams`
+	COALESCE(hls_access, ''), COALESCE(restricted, 0) <> 0, COALESCE(shared_seats, 0) <> 0, public_ms,
+	COALESCE(unconfirmed, 0) <> 0 FROM streams`
 
 func scanRoute(scan func(...any) error) (r Route, err error) {
-	var since, seats sql.Null[int64]
+	var since, seats, publicSince sql.Null[int64]
+	var shared bool
 	var hlsAccess string
-	err = scan(&r.Scope, &r.Namespace, &r.Stream, &r.Turns, &r.Protected, &r.Public, &r.OneViewer, &r.Record, &r.Rewind, &since, &seats, &r.Transcode, &r.Region, &hlsAccess, &r.Restricted)
+	err = scan(&r.Scope, &r.Namespace, &r.Stream, &r.Turns, &r.Protected, &r.Public, &r.OneViewer, &r.Record, &r.Rewind, &since, &seats, &r.Transcode, &r.Region, &hlsAccess, &r.Restricted, &shared, &publicSince, &r.Unconfirmed)
 	r.RecordSince, r.Seats = timeOrZero(since), seats.Valid
 	r.NoHLS = Stream{Seats: pointer(seats), Public: r.Public, HLSAccess: hlsAccess}.RefusesHLS(r.OneViewer)
+	r.OneViewer, r.PublicSince = rights.OneViewer(r.OneViewer, r.Seats, shared), timeOrZero(publicSince)
 	return r, err
 }
 

@@ -6,6 +6,7 @@ import (
 	"errors"
 	"time"
 
+	"github.com/moqmesh/moqmesh/internal/controlapi/apitypes"
 	"github.com/moqmesh/moqmesh/internal/controlapi/tokenid"
 )
 
@@ -26,6 +27,8 @@ var (
 	ErrCrowded = errors.New("the waiting room is full")
 	ErrEnded   = errors.New("the seat has ended")
 	ErrLost    = errors.New("the store does not know this token")
+	// ErrLeft is the error of [Store.Renew] for a ticket whose holder has left the seat. [Store.Return] takes another.
+	ErrLeft = errors.New("the ticket has no seat at present")
 )
 
 // AnonymousPrefix begins the subjects of viewers who took a seat without a key.
@@ -77,7 +80,13 @@ func (s *Store) SeatWithin(ctx context.Context, t Token, ticket string, free Vac
 			return ErrTooMany
 		}
 		p.Seated = true
-		p.Expires, err = takeSeat(ctx, tx, t, v)
+		turnEnds, err := takeSeat(ctx, tx, t, v)
+		if err == nil {
+			p.Expires, err = grant(ctx, tx, t, turnEnds)
+		}
+		if err == nil {
+			err = listShowsFor(ctx, tx, t)
+		}
 		if err == nil {
 			err = tellSeated(ctx, p)
 		}
@@ -154,9 +163,8 @@ func queue(ctx context.Context, tx *sql.Tx, t Token, ticket string, open bool) (
 	return int(a.ahead) + 1, !a.queued(), err
 }
 
-// takeSeat creates or extends a seat with t as its token.
-func takeSeat(ctx context.Context, tx *sql.Tx, t Token, v Stream) (expires time.Time, err error) {
-	var turnEnds sql.Null[int64]
+// takeSeat creates or extends the seat of a token, and returns when its turn ends.
+func takeSeat(ctx context.Context, tx *sql.Tx, t Token, v Stream) (turnEnds sql.Null[int64], err error) {
 	if v.Turn != nil {
 		turnEnds = sql.Null[int64]{V: toMs(t.Issued.Add(*v.Turn)), Valid: true}
 	}
@@ -167,10 +175,7 @@ func takeSeat(ctx context.Context, tx *sql.Tx, t Token, v Stream) (expires time.
 			since_ms = CASE WHEN seats.expires_ms > excluded.since_ms THEN seats.since_ms ELSE excluded.since_ms END,
 			expires_ms = CASE WHEN seats.expires_ms > excluded.expires_ms THEN seats.expires_ms ELSE excluded.expires_ms END
 		RETURNING turn_ends_ms`, t.Stream, t.Subject, toMs(t.Issued), turnEnds, toMs(t.Expires), flag(v.Seats != nil)).Scan(&turnEnds)
-	if err != nil {
-		return expires, err
-	}
-	return grant(ctx, tx, t, turnEnds)
+	return turnEnds, err
 }
 
 // grant saves the token of a seat. It expires with the turn at the latest.
@@ -209,16 +214,21 @@ func (s *Store) Renew(ctx context.Context, old string, t Token) (v Stream, _ Tok
 		if Anonymous(was.Subject) && !v.Public {
 			return ErrEnded
 		}
-		t.Scope, t.Stream, t.Subject = was.Scope, was.Stream, was.Subject
+		t.Scope, t.Stream, t.Subject, t.Issuer, t.Since = was.Scope, was.Stream, was.Subject, was.Issuer, was.Since
+		if was.Shows != LiveShows {
+			t.Shows = was.Shows
+		}
 		// Whoever ends the seat at the same time waits, or is waited for: an ended seat does not come back.
 		var turnEnds sql.Null[int64]
 		err = tx.QueryRowContext(ctx, `UPDATE seats SET expires_ms = CASE WHEN expires_ms > $4 THEN expires_ms ELSE $4 END
 			WHERE stream = $1 AND subject = $2 AND expires_ms + 0 > $3 RETURNING turn_ends_ms`,
 			t.Stream, t.Subject, toMs(t.Issued), toMs(t.Expires)).Scan(&turnEnds)
-		if errors.Is(err, sql.ErrNoRows) {
+		switch {
+		case errors.Is(err, sql.ErrNoRows) && !was.Since.IsZero() && was.Expires.After(t.Issued):
+			return ErrLeft
+		case errors.Is(err, sql.ErrNoRows):
 			return ErrEnded
-		}
-		if err != nil {
+		case err != nil:
 			return err
 		}
 		err = room(ctx, tx, maxSeatTokens, `SELECT COUNT(*) FROM tokens WHERE stream = $1 AND subject = $2 AND expires_ms + 0 > $3`, t.Stream, t.Subject, toMs(t.Issued))
@@ -226,6 +236,7 @@ func (s *Store) Renew(ctx context.Context, old string, t Token) (v Stream, _ Tok
 			if t.ID = old; t.Expires.Before(was.Expires) { // the id has to stay closable as long as any token with it is valid
 				t.Expires = was.Expires
 			}
+			t.Shows = was.Shows
 			_, err = tx.ExecContext(ctx, `DELETE FROM tokens WHERE id = $1`, old)
 		}
 		if err != nil {
@@ -283,7 +294,13 @@ func (s *Store) KickViewers(ctx context.Context, now time.Time, scope, stream st
 		if err := lockOwnStream(ctx, tx, scope, stream); err != nil {
 			return err
 		}
-		return endSeatsOf(ctx, tx, now, stream, "")
+		if err := endSeatsOf(ctx, tx, now, stream, ""); err != nil {
+			return err
+		}
+		if err := closeFollowers(ctx, tx, now, stream); err != nil {
+			return err
+		}
+		return noteWithdrawal(ctx, tx, now, apitypes.Withdrawn{Kind: viewersKicked, Scope: scope, Stream: stream})
 	})
 }
 

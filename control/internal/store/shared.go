@@ -10,6 +10,7 @@ import (
 
 	"github.com/moqmesh/moqmesh/control/internal/ownership"
 	"github.com/moqmesh/moqmesh/internal/controlapi/apitypes"
+	"github.com/moqmesh/moqmesh/internal/rights"
 )
 
 // Revisions count the changes of what agents are told. They follow the clock, so they increase even when an older
@@ -18,7 +19,7 @@ type Revisions struct {
 	Scope      uint64 // accounts, signing keys, closed token ids, members and their prices
 	Routes     uint64 // streams
 	Cordons    uint64
-	Recordings uint64 // which of them are public; Scope changes with it
+	Recordings uint64 // who reaches which of them; Scope changes with it
 }
 
 type revision string
@@ -51,15 +52,18 @@ type Shared struct {
 	RouteEdits []Route
 
 	Restrictions      []Restriction
+	Aired             []Aired
 	MemberReplays     []MemberReplay
 	Sending           map[string]apitypes.SendLimits // of accounts that have their own, by scope; nil = none has
-	OneViewerAccounts map[string]bool                // the scopes of accounts whose seats are all for one viewer; nil = there is none
+	OneViewerAccounts map[string]bool                // the scopes of accounts that have asked for one viewer on each seat; nil = there is none
+	OneViewerSeats    map[string]bool                // the same with those whose seats are for one because their number is limited
 }
 
 // Closed is a token that must not be accepted any more.
 type Closed struct {
 	ID, Scope string
 	Expires   time.Time
+	Issued    time.Time // of its last renewal; zero = its viewer is anonymous
 }
 
 // Revisions returns the current revisions with one small query.
@@ -130,6 +134,9 @@ func (s *Store) SharedWithEdits(ctx context.Context, last Shared) (Shared, error
 	}
 	if err == nil && (v.Revisions.Recordings != last.Revisions.Recordings || !v.Restored.Equal(last.Restored)) {
 		v.Restrictions, err = s.restrictions(ctx, tx)
+		if err == nil {
+			v.Aired, err = listAired(ctx, tx)
+		}
 	}
 	if err == nil && v.Revisions.Routes != last.Revisions.Routes {
 		err = v.readRoutes(ctx, tx, last.Revisions.Routes)
@@ -177,7 +184,7 @@ func (v *Shared) readScopes(ctx context.Context, q querier, last Shared) (err er
 func (v *Shared) readAccounts(ctx context.Context, q querier) error {
 	all, err := list(ctx, q, scanAccount, `SELECT `+accountColumns+` FROM accounts ORDER BY scope`)
 	v.Limited, v.Names = make(map[string]Limits), make(map[string]string)
-	v.Retention, v.Sending, v.OneViewerAccounts = nil, nil, nil
+	v.Retention, v.Sending, v.OneViewerAccounts, v.OneViewerSeats = nil, nil, nil, nil
 	for _, a := range all {
 		if a.Name != "" {
 			v.Names[a.Scope] = a.Name
@@ -198,6 +205,9 @@ func (v *Shared) readAccounts(ctx context.Context, q querier) error {
 		}
 		if a.OneViewer {
 			put(&v.OneViewerAccounts, a.Scope, true)
+		}
+		if rights.OneViewer(a.OneViewer, a.Viewers != nil, a.SharedSeats) {
+			put(&v.OneViewerSeats, a.Scope, true)
 		}
 	}
 	slices.Sort(v.Suspended) // PostgreSQL may order text by other rules
@@ -222,8 +232,9 @@ func (s *database) snapshot() *sql.TxOptions {
 
 func scanClosed(scan func(...any) error) (c Closed, err error) {
 	var expires int64
-	err = scan(&c.ID, &c.Scope, &expires)
-	c.Expires = fromMs(expires)
+	var issued sql.Null[int64]
+	err = scan(&c.ID, &c.Scope, &expires, &issued)
+	c.Expires, c.Issued = fromMs(expires), timeOrZero(issued)
 	return c, err
 }
 

@@ -129,6 +129,7 @@ func testBackup(t *testing.T, from, to *Store) {
 		t.Errorf("revisions %+v became %+v: agents would keep what they have", want.Revisions, got.Revisions)
 	}
 	got.Revisions, want.Restored = want.Revisions, noon
+	want.Routes[0].Public, want.Routes[0].Unconfirmed = false, true
 	if diff := cmp.Diff(want, got); diff != "" {
 		t.Errorf("restored (-want +got):\n%s", diff)
 	}

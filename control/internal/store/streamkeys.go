@@ -5,6 +5,8 @@ import (
 	"database/sql"
 	"errors"
 	"time"
+
+	"github.com/moqmesh/moqmesh/internal/controlapi/apitypes"
 )
 
 // MaxStreamKeys limits the keys of a stream.
@@ -21,14 +23,16 @@ type StreamKey struct {
 	Name       string // for people; may be empty
 	SecretHash string // of the key "sk_…"
 	Created    time.Time
+	Issuer     string // id of the account's key that made it; "" = none did
 }
 
-const streamKeyColumns = `id, stream, name, secret_hash, created_ms`
+const streamKeyColumns = `id, stream, name, secret_hash, created_ms, issuer`
 
 func scanStreamKey(scan func(...any) error) (k StreamKey, err error) {
 	var created int64
-	err = scan(&k.ID, &k.Stream, &k.Name, &k.SecretHash, &created)
-	k.Created = fromMs(created)
+	var issuer sql.Null[string]
+	err = scan(&k.ID, &k.Stream, &k.Name, &k.SecretHash, &created, &issuer)
+	k.Created, k.Issuer = fromMs(created), issuer.V
 	return k, err
 }
 
@@ -46,8 +50,8 @@ func addStreamKey(ctx context.Context, tx *sql.Tx, k StreamKey) error {
 	if err := room(ctx, tx, MaxStreamKeys, `SELECT COUNT(*) FROM stream_keys WHERE stream = $1`, k.Stream); err != nil {
 		return err
 	}
-	_, err := tx.ExecContext(ctx, `INSERT INTO stream_keys (`+streamKeyColumns+`) VALUES ($1, $2, $3, $4, $5)`,
-		k.ID, k.Stream, k.Name, k.SecretHash, toMs(k.Created))
+	_, err := tx.ExecContext(ctx, `INSERT INTO stream_keys (`+streamKeyColumns+`) VALUES ($1, $2, $3, $4, $5, $6)`,
+		k.ID, k.Stream, k.Name, k.SecretHash, toMs(k.Created), textOrNull(k.Issuer))
 	return err
 }
 
@@ -69,11 +73,19 @@ func (s streamTables) RemoveStreamKey(ctx context.Context, now time.Time, scope,
 		if err := lockOwnStream(ctx, tx, scope, stream); err != nil {
 			return err
 		}
-		if err := changed(tx.ExecContext(ctx, `DELETE FROM stream_keys WHERE id = $1 AND stream = $2`, id, stream)); err != nil {
+		if err := removeStreamKey(ctx, tx, now, stream, id); err != nil {
 			return err
 		}
-		return closeTokens(ctx, tx, now, `stream = $2 AND subject = $3 AND publisher = 1`, stream, id)
+		return noteWithdrawal(ctx, tx, now, apitypes.Withdrawn{Kind: streamKeyRemoved, Scope: scope, Stream: stream, ID: id})
 	})
+}
+
+// removeStreamKey is RemoveStreamKey for a locked stream.
+func removeStreamKey(ctx context.Context, tx *sql.Tx, now time.Time, stream, id string) error {
+	if err := changed(tx.ExecContext(ctx, `DELETE FROM stream_keys WHERE id = $1 AND stream = $2`, id, stream)); err != nil {
+		return err
+	}
+	return closeTokens(ctx, tx, now, `stream = $2 AND subject = $3 AND publisher = 1`, stream, id)
 }
 
 // AddKeyToken stores t, a publisher's token whose subject is the key that it is made with, and returns it, or the one

@@ -10,6 +10,7 @@ import (
 
 	"github.com/moqmesh/moqmesh/control/internal/ownership"
 	"github.com/moqmesh/moqmesh/internal/controlapi/apitypes"
+	"github.com/moqmesh/moqmesh/internal/rights"
 )
 
 // MaxStreams limits the streams of an account.
@@ -35,7 +36,14 @@ type Stream struct {
 	HLSAccess string // one of [apitypes.HLSAccesses]; "" = nobody has chosen, so always
 	// Restricted: its anonymous viewers reach only the recordings of a [Restriction]. The store sets it.
 	Restricted bool
+	// PublicSince is when it was last made public; zero = it is private, or was created public. The store sets it.
+	PublicSince time.Time
+	// Unconfirmed: it was public in the backup that the store was restored from, and is private until somebody confirms that.
+	Unconfirmed bool
+	SharedSeats bool // several viewers may watch from a seat although seats are limited
 }
+
+func (v Stream) oneViewer() bool { return rights.OneViewer(v.OneViewer, v.Seats != nil, v.SharedSeats) }
 
 // LimitsSeats reports whether HLS would bypass a limit on the stream's viewers: any number of players can share a token there.
 // oneViewer is the setting of its account.
@@ -48,7 +56,8 @@ func (v Stream) RefusesHLS(oneViewer bool) bool {
 	return v.HLSAccess == apitypes.HLSNever || v.HLSAccess == apitypes.HLSUnlessLimited && v.LimitsSeats(oneViewer)
 }
 
-const streamColumns = `id, scope, namespace, seats, turn_ms, public, created_ms, protected, one_viewer, recorded, rewind, opens_ms, transcoded, region, hls_access, restricted`
+const streamColumns = `id, scope, namespace, seats, turn_ms, public, created_ms, protected, one_viewer, recorded, rewind, opens_ms, transcoded, region, hls_access, restricted,
+	shared_seats, public_ms, unconfirmed`
 
 // AddStream adds a stream. ErrExists: the account has one with this namespace.
 func (s streamTables) AddStream(ctx context.Context, v Stream) error {
@@ -71,9 +80,10 @@ func (s streamTables) AddStreamWithKeys(ctx context.Context, v Stream, keys []St
 			return err
 		}
 		opens := sql.Null[int64]{V: toMs(v.Created.Add(ownership.Settle)), Valid: shared}
-		_, err = tx.ExecContext(ctx, `INSERT INTO streams (`+streamColumns+`, recorded_ms) VALUES ($1, $2, $3, $4, $5, $6, $7, $8, $9, $10, $11, $12, $13, $14, $15, $16, $17)`,
+		_, err = tx.ExecContext(ctx, `INSERT INTO streams (`+streamColumns+`, recorded_ms) VALUES ($1, $2, $3, $4, $5, $6, $7, $8, $9, $10, $11, $12, $13, $14, $15, $16, $17, $18, $19, $20)`,
 			v.ID, v.Scope, v.Namespace, nullable(v.Seats), nullable(milliseconds(v.Turn)), flag(v.Public), toMs(v.Created), flag(v.Protected), flag(v.OneViewer),
-			flag(v.Record), flag(v.Rewind), opens, flag(v.Transcode), v.Region, v.HLSAccess, flag(false), sql.Null[int64]{V: toMs(v.Created), Valid: v.Record})
+			flag(v.Record), flag(v.Rewind), opens, flag(v.Transcode), v.Region, v.HLSAccess, flag(false),
+			flag(v.SharedSeats), nil, nil, sql.Null[int64]{V: toMs(v.Created), Valid: v.Record})
 		if err != nil {
 			return err
 		}
@@ -172,7 +182,7 @@ func (s streamTables) UpdateStream(ctx context.Context, scope, id string, edit f
 		}
 		if (was.Turn != nil) != (v.Turn != nil) || was.Protected != v.Protected || was.Public != v.Public || was.OneViewer != v.OneViewer ||
 			was.Record != v.Record || was.Rewind != v.Rewind || was.Transcode != v.Transcode || was.Region != v.Region ||
-			was.HLSAccess != v.HLSAccess || (was.Seats != nil) != (v.Seats != nil) {
+			was.HLSAccess != v.HLSAccess || (was.Seats != nil) != (v.Seats != nil) || was.SharedSeats != v.SharedSeats || was.Unconfirmed != v.Unconfirmed {
 			if err := changeRoute(ctx, tx, time.Now(), scope, was.Namespace); err != nil {
 				return err
 			}
@@ -183,14 +193,15 @@ func (s streamTables) UpdateStream(ctx context.Context, scope, id string, edit f
 			}
 		}
 		_, err := tx.ExecContext(ctx, `UPDATE streams SET seats = $1, turn_ms = $2, public = $3, protected = $4, one_viewer = $5, recorded = $6, rewind = $7,
-			transcoded = $8, region = $9, hls_access = $10, restricted = $11 WHERE id = $12`,
-			nullable(v.Seats), nullable(milliseconds(v.Turn)), flag(v.Public), flag(v.Protected), flag(v.OneViewer), flag(v.Record), flag(v.Rewind), flag(v.Transcode), v.Region, v.HLSAccess, flag(v.Restricted), id)
+			transcoded = $8, region = $9, hls_access = $10, restricted = $11, shared_seats = $12, public_ms = $13, unconfirmed = $14 WHERE id = $15`,
+			nullable(v.Seats), nullable(milliseconds(v.Turn)), flag(v.Public), flag(v.Protected), flag(v.OneViewer), flag(v.Record), flag(v.Rewind), flag(v.Transcode), v.Region, v.HLSAccess, flag(v.Restricted),
+			flag(v.SharedSeats), timeOrNull(v.PublicSince), flag(v.Unconfirmed && !v.Public), id)
 		return err
 	})
 	return v, err
 }
 
-// RemoveStream deletes a stream of a scope and closes its tokens, except those of clips: recordings outlive their stream.
+// RemoveStream deletes a stream of a scope and closes its tokens, also those of its clips.
 func (s streamTables) RemoveStream(ctx context.Context, now time.Time, scope, id string) error {
 	return s.change(ctx, "remove stream", func(tx *sql.Tx) error {
 		if err := lockAccount(ctx, tx, scope); err != nil { // a stream that is being added has to see this one or its handover
@@ -203,8 +214,11 @@ func (s streamTables) RemoveStream(ctx context.Context, now time.Time, scope, id
 		if err := tx.QueryRowContext(ctx, `DELETE FROM streams WHERE id = $1 AND scope = $2 RETURNING namespace`, id, scope).Scan(&namespace); err != nil {
 			return err
 		}
-		closed, err := refuse(ctx, tx, now, `stream = $2 AND NOT `+isClip, id)
+		closed, err := refuse(ctx, tx, now, `stream = $2`, id)
 		if err != nil {
+			return err
+		}
+		if err := noteWithdrawal(ctx, tx, now, apitypes.Withdrawn{Kind: streamRemoved, Scope: scope, Stream: id}); err != nil {
 			return err
 		}
 		if err := handOver(ctx, tx, now, scope, namespace); err != nil || closed == 0 {
@@ -222,11 +236,13 @@ func lockStream(ctx context.Context, tx *sql.Tx, id string) error {
 }
 
 func scanStream(scan func(...any) error) (v Stream, err error) {
-	var seats, turn, protected, oneViewer, record, rewind, opens, transcode, restricted sql.Null[int64]
+	var seats, turn, protected, oneViewer, record, rewind, opens, transcode, restricted, shared, publicSince, unconfirmed sql.Null[int64]
 	var public, created int64
 	var region, hlsAccess sql.Null[string]
-	err = scan(&v.ID, &v.Scope, &v.Namespace, &seats, &turn, &public, &created, &protected, &oneViewer, &record, &rewind, &opens, &transcode, &region, &hlsAccess, &restricted)
-	v.Restricted = restricted.V != 0
+	err = scan(&v.ID, &v.Scope, &v.Namespace, &seats, &turn, &public, &created, &protected, &oneViewer, &record, &rewind, &opens, &transcode, &region, &hlsAccess, &restricted,
+		&shared, &publicSince, &unconfirmed)
+	v.Unconfirmed = unconfirmed.V != 0
+	v.Restricted, v.SharedSeats, v.PublicSince = restricted.V != 0, shared.V != 0, timeOrZero(publicSince)
 	v.Opens, v.Transcode, v.Region, v.HLSAccess = timeOrZero(opens), transcode.V != 0, region.V, hlsAccess.V
 	v.Protected, v.OneViewer, v.Record, v.Rewind = protected.V != 0, oneViewer.V != 0, record.V != 0, rewind.V != 0
 	v.Seats, v.Public, v.Created = pointer(seats), public != 0, fromMs(created)

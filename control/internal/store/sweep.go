@@ -65,7 +65,7 @@ func (s *Store) EndViewers(ctx context.Context, now time.Time, scope string) (in
 	return len(some), s.change(ctx, "end seats", func(tx *sql.Tx) error { return endSeats(ctx, tx, now, some...) })
 }
 
-// EndAllAbsent ends the seats of tokens whose sessions ended at least Absence ago, unless another token of the seat has
+// EndAllAbsent frees the seats of tokens whose sessions ended at least Absence ago, unless another token of the seat has
 // a session or is younger than Absence. It returns the tokens whose seats remain and have to be checked again. If neither
 // the stream nor its account limits viewers, a seat stays until its token expires, because nobody waits for it. Pass at
 // most AbsentBatch ids, because requests for seats wait meanwhile.
@@ -106,7 +106,7 @@ func (s *Store) EndAllAbsent(ctx context.Context, now time.Time, ids []string, l
 				gone = append(gone, seat{t.Stream, t.Subject})
 			}
 		}
-		return endSeats(ctx, tx, now, slices.Compact(gone)...)
+		return leaveSeats(ctx, tx, now, slices.Compact(gone)...)
 	})
 	return again, err
 }
@@ -168,6 +168,9 @@ func (s *Store) Prune(ctx context.Context, now, usage time.Time) error {
 			return err
 		}
 		if err := forgetDeletions(ctx, tx, now); err != nil {
+			return err
+		}
+		if err := forgetWithdrawals(ctx, tx, now); err != nil {
 			return err
 		}
 		if err := forgetChoices(ctx, tx, now); err != nil {

@@ -7,6 +7,7 @@ import (
 	"fmt"
 	"time"
 
+	"github.com/moqmesh/moqmesh/internal/controlapi/apitypes"
 	"github.com/moqmesh/moqmesh/internal/controlapi/tokenid"
 )
 
@@ -20,12 +21,25 @@ type Token struct {
 	Anonymous bool // its seat needs a public stream; not stored
 	Issued    time.Time
 	Expires   time.Time
+
+	Issuer string    // id of the account's key that asked for it; "" = none did
+	Since  time.Time // when the first token of a ticket was issued; zero = it is no ticket
+	Shows  string    // what it reaches beyond its stream's settings: [LiveShows], [Follows], [UntilReturn], or a name for [tokenid.WithShow]
 }
+
+// Values of [Token.Shows].
+const (
+	LiveShows = "live"   // a ticket rewinds the shows of its time, although its stream has no rewind
+	Follows   = "follow" // a clip grows with its show
+)
 
 // isClip is the SQL condition for the token of a clip, which has no seat.
 const isClip = `(publisher = 0 AND subject = '')`
 
-const tokenColumns = `id, scope, stream, subject, publisher, issued_ms, expires_ms`
+// isAnonymous is the SQL condition for the token of an anonymous viewer.
+const isAnonymous = `(SUBSTR(subject, 1, LENGTH('` + AnonymousPrefix + `')) = '` + AnonymousPrefix + `')`
+
+const tokenColumns = `id, scope, stream, subject, publisher, issued_ms, expires_ms, issuer, since_ms, shows`
 
 // AddToken stores a publisher's token; those of viewers are stored with their seats. ErrNotFound: there is no such
 // stream.
@@ -72,10 +86,15 @@ func (s *Store) RenewPublisher(ctx context.Context, id string, t Token) (v Strea
 }
 
 func addToken(ctx context.Context, q querier, t Token) error {
-	_, err := q.ExecContext(ctx, `INSERT INTO tokens (`+tokenColumns+`) VALUES ($1, $2, $3, $4, $5, $6, $7)`,
-		t.ID, t.Scope, t.Stream, t.Subject, flag(t.Publisher), toMs(t.Issued), toMs(t.Expires))
+	_, err := q.ExecContext(ctx, `INSERT INTO tokens (`+tokenColumns+`) VALUES ($1, $2, $3, $4, $5, $6, $7, $8, $9, $10)`,
+		t.ID, t.Scope, t.Stream, t.Subject, flag(t.Publisher), toMs(t.Issued), toMs(t.Expires),
+		textOrNull(t.Issuer), timeOrNull(t.Since), textOrNull(t.Shows))
 	return err
 }
+
+func textOrNull(s string) sql.Null[string] { return sql.Null[string]{V: s, Valid: s != ""} }
+
+func timeOrNull(t time.Time) sql.Null[int64] { return sql.Null[int64]{V: toMs(t), Valid: !t.IsZero()} }
 
 func tokenByID(ctx context.Context, q querier, id string) (Token, error) {
 	return scanToken(q.QueryRowContext(ctx, `SELECT `+tokenColumns+` FROM tokens WHERE id = $1`, id).Scan)
@@ -83,7 +102,10 @@ func tokenByID(ctx context.Context, q querier, id string) (Token, error) {
 
 func scanToken(scan func(...any) error) (t Token, err error) {
 	var publisher, issued, expires int64
-	err = scan(&t.ID, &t.Scope, &t.Stream, &t.Subject, &publisher, &issued, &expires)
+	var issuer, shows sql.Null[string]
+	var since sql.Null[int64]
+	err = scan(&t.ID, &t.Scope, &t.Stream, &t.Subject, &publisher, &issued, &expires, &issuer, &since, &shows)
+	t.Issuer, t.Since, t.Shows = issuer.V, timeOrZero(since), shows.V
 	t.Publisher, t.Issued, t.Expires = publisher != 0, fromMs(issued), fromMs(expires)
 	return t, err
 }
@@ -111,16 +133,26 @@ func (s *Store) Kick(ctx context.Context, now time.Time, scope, id string) error
 			return err
 		case scope != "" && t.Scope != scope, !now.Before(t.Expires):
 			return ErrNotFound
-		case tokenid.IsClip(id):
-			return closeTokens(ctx, tx, now, `id = $2`, id)
-		case t.Publisher:
-			if err := lockStream(ctx, tx, t.Stream); err != nil { // otherwise a renewal might outlast its closing
-				return err
-			}
-			return closeTokens(ctx, tx, now, `id = $2`, id)
 		}
-		return endSeats(ctx, tx, now, seat{t.Stream, t.Subject})
+		if err := kick(ctx, tx, now, t); err != nil || Anonymous(t.Subject) {
+			return err
+		}
+		kicked := apitypes.Withdrawn{Kind: tokenKicked, Scope: t.Scope, ID: id}
+		return saveWithdrawal(ctx, tx, now, apitypes.Withdrawal{Withdrawn: kicked, At: toMs(now), Until: toMs(t.Expires)})
 	})
+}
+
+func kick(ctx context.Context, tx *sql.Tx, now time.Time, t Token) error {
+	switch {
+	case tokenid.IsClip(t.ID):
+	case !t.Publisher:
+		return endSeats(ctx, tx, now, seat{t.Stream, t.Subject})
+	default:
+		if err := lockStream(ctx, tx, t.Stream); err != nil { // otherwise a renewal might outlast its closing
+			return err
+		}
+	}
+	return closeTokens(ctx, tx, now, `id = $2`, t.ID)
 }
 
 // closeTokens makes relays refuse the tokens that match a condition, whose parameters start at $2.
@@ -135,8 +167,8 @@ func closeTokens(ctx context.Context, tx *sql.Tx, now time.Time, where string, a
 // refuse is closeTokens without a new revision for agents. It returns the number of tokens.
 func refuse(ctx context.Context, tx *sql.Tx, now time.Time, where string, args ...any) (int64, error) {
 	args = append([]any{toMs(now)}, args...)
-	r, err := tx.ExecContext(ctx, `INSERT INTO closed (id, scope, expires_ms, after_rev)
-		SELECT id, scope, expires_ms, (SELECT value FROM revisions WHERE name = 'scope')
+	r, err := tx.ExecContext(ctx, `INSERT INTO closed (id, scope, expires_ms, after_rev, issued_ms)
+		SELECT id, scope, expires_ms, (SELECT value FROM revisions WHERE name = 'scope'), CASE WHEN NOT `+isAnonymous+` THEN issued_ms END
 		FROM tokens WHERE expires_ms + 0 > $1 AND `+where+` ON CONFLICT (id) DO NOTHING`, args...)
 	if err != nil {
 		return 0, err

@@ -12,6 +12,7 @@ import (
 var incidental = []string{
 	"signing_keys", "alerts", "services", "archives", "recordings", "timelines", "timeline_parts", "stream_status", "stream_history",
 	"usage_records", "usage_sums", "link_sums", "usage_checkpoints", "usage_names", "cordons", "changes", "receipts", "price_changes",
+	"withdrawals",
 }
 
 // empty returns [ErrNotEmpty] if there is anything but revisions, and rows in the tables that are to be ignored. None is

@@ -7,8 +7,10 @@ import (
 	"errors"
 	"maps"
 	"slices"
+	"time"
 
 	"github.com/moqmesh/moqmesh/control/internal/webhook"
+	"github.com/moqmesh/moqmesh/internal/controlapi/apitypes"
 )
 
 // Webhooks is the part of a store that has the webhooks of accounts and their queues. It is for the control API.
@@ -68,7 +70,10 @@ func (w Webhooks) Scopes(ctx context.Context) ([]string, error) {
 // Remove deletes a webhook with the events that wait for it.
 func (w Webhooks) Remove(ctx context.Context, id string) error {
 	return w.db.change(ctx, "remove webhook", func(tx *sql.Tx) error {
-		return changed(tx.ExecContext(ctx, `DELETE FROM webhooks WHERE id = $1`, id))
+		if err := changed(tx.ExecContext(ctx, `DELETE FROM webhooks WHERE id = $1`, id)); err != nil {
+			return err
+		}
+		return noteWithdrawal(ctx, tx, time.Now(), apitypes.Withdrawn{Kind: webhookRemoved, ID: id})
 	})
 }
 

@@ -36,6 +36,27 @@ func (t *Tracker) Recheck(id string, at time.Time) {
 	t.live.Recheck(id, at)
 }
 
+// Arrived is live.Sessions.Arrived.
+func (t *Tracker) Arrived() []string {
+	t.mu.Lock()
+	defer t.mu.Unlock()
+	return t.live.Arrived()
+}
+
+// ArriveAgain is live.Sessions.ArriveAgain.
+func (t *Tracker) ArriveAgain(ids []string) {
+	t.mu.Lock()
+	defer t.mu.Unlock()
+	t.live.ArriveAgain(ids)
+}
+
+// Evict is live.Sessions.Evict.
+func (t *Tracker) Evict(id string) {
+	t.mu.Lock()
+	defer t.mu.Unlock()
+	t.live.Evict(id)
+}
+
 // IsLive reports whether a token has a session.
 func (t *Tracker) IsLive(id string) bool {
 	t.mu.Lock()

@@ -86,14 +86,14 @@ func (a *Audience) Follow(now time.Time, rules apitypes.PublicRules) {
 	a.rules, a.confirmed = rules, now
 }
 
-// Public returns the id of the public stream at a path; "" = there is none.
-func (a *Audience) Public(now time.Time, path string) string {
+// Public returns the id of the public stream at a path, "" = there is none; and since when its media is public, zero = always.
+func (a *Audience) Public(now time.Time, path string) (stream string, since time.Time) {
 	a.mu.Lock()
 	defer a.mu.Unlock()
 	if now.Sub(a.confirmed) >= rulesLife {
-		return ""
+		return "", since
 	}
-	return a.rules.Streams[path]
+	return a.rules.Streams[path], a.rules.Since[path]
 }
 
 // Refuses reports whether the stream of a token gets no HLS. If the token is newer than the rules, its own mark counts too.

@@ -49,10 +49,10 @@ func TestRules(t *testing.T) {
 	a.Follow(second(0), apitypes.PublicRules{Rev: 1, Streams: public, Full: map[string]bool{"tn_a": true}})
 	expect(present, ErrFull)
 	expect(seated, nil)
-	if a.Public(second(599), "tn_a/cam") != "st" || a.Public(second(600), "tn_a/cam") != "" || a.Public(second(0), "tn_a/cam/hd") != "" {
+	if publicAt(&a, second(599), "tn_a/cam") != "st" || publicAt(&a, second(600), "tn_a/cam") != "" || publicAt(&a, second(0), "tn_a/cam/hd") != "" {
 		t.Error("want the stream's own name open, for ten minutes")
 	}
-	if a.Follow(second(0), apitypes.PublicRules{Rev: 2}); a.Public(second(0), "tn_a/cam") != "" {
+	if a.Follow(second(0), apitypes.PublicRules{Rev: 2}); publicAt(&a, second(0), "tn_a/cam") != "" {
 		t.Error("the last public stream stays open")
 	}
 }
@@ -85,4 +85,9 @@ func TestStreamsWithoutHLS(t *testing.T) {
 	expect("with rules that name it", true, true)
 	a.Follow(issued.Add(3*time.Minute), apitypes.PublicRules{Rev: 3})
 	expect("once its owner has allowed HLS", false, false)
+}
+
+func publicAt(a *Audience, now time.Time, path string) string {
+	stream, _ := a.Public(now, path)
+	return stream
 }

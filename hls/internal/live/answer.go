@@ -24,8 +24,16 @@ func (st *Stream) Answer(ctx context.Context, q message.Request, query string, m
 		if err != nil {
 			return message.Response{}, err
 		}
+		q.First, err = t.original.firstSince(ctx, q.Since)
+		if err != nil {
+			return message.Response{}, err
+		}
 		return t.answer(ctx, q, query, t.segment)
 	} else if err != nil {
+		return message.Response{}, err
+	}
+	q.First, err = x.firstSince(ctx, q.Since)
+	if err != nil {
 		return message.Response{}, err
 	}
 	a, err := x.answer(ctx, q, query, x.segment)
@@ -78,7 +86,10 @@ func (st *Stream) Verify(ctx context.Context, q message.Request) (id string, err
 			x = t.original
 		}
 	}
-	if err == nil && (st.deleted(ctx, q.Run) || !x.available(ctx, q)) {
+	if err == nil {
+		q.First, err = x.firstSince(ctx, q.Since)
+	}
+	if err == nil && (st.deleted(ctx, q.Run) || !x.available(ctx, q) || x.precedes(ctx, q)) {
 		err = message.ErrNotFound
 	}
 	return id, err
@@ -135,7 +146,7 @@ func (x *rendition) answer(
 	switch {
 	case q.Kind == message.MediaPlaylistFile:
 		return x.AnswerPlaylist(ctx, q, query, x.annotateLocked)
-	case x.stream.deleted(ctx, q.Run):
+	case x.stream.deleted(ctx, q.Run), q.Kind != message.InitFile && x.precedes(ctx, q):
 		return message.Response{}, message.ErrNotFound
 	case q.Kind == message.InitFile:
 		if a, err := x.AnswerInit(q.File); err == nil {

@@ -58,6 +58,12 @@ type Request struct {
 
 	TimelineID string // names the timeline instead of Run; "" = the URL has none
 	Within     string // the ID of the only timeline that its token opens; "" = the token is of another kind
+
+	// Span says which runs its token lacks, if that could not be decided from the URL; nil = it could.
+	Span interface{ Hides(run string) bool }
+	// Since is when the stream became public, if its viewer gets no live media from before; zero = the viewer gets all.
+	Since time.Time
+	First uint64 // the lowest segment that follows from Since
 }
 
 // NamesRecording reports whether the request is for a certain recorded run or timeline, rather than the newest.

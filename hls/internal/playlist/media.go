@@ -63,6 +63,19 @@ func WindowStart(segments []Segment, target time.Duration) int {
 // Next is the sequence number of the first segment that is not complete.
 func (m *Media) Next() uint64 { return m.Segments[len(m.Segments)-1].Sequence + 1 }
 
+// DropBefore takes the segments below a number out of a copy of a playlist, except the last, and the date ranges that have ended
+// before the rest. 0 changes nothing.
+func (m *Media) DropBefore(sequence uint64) {
+	if sequence == 0 {
+		return
+	}
+	for len(m.Segments) > 1 && m.Segments[0].Sequence < sequence {
+		m.Segments = m.Segments[1:]
+	}
+	start := m.Segments[0].Date
+	m.DateRanges = slices.DeleteFunc(slices.Clone(m.DateRanges), func(r DateRange) bool { return r.End < start })
+}
+
 // Listed returns a complete segment of the playlist.
 func (m *Media) Listed(sequence uint64) (s Segment, ok bool) {
 	if i := sequence - m.Segments[0].Sequence; i < uint64(len(m.Segments)) {

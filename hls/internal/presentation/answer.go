@@ -51,12 +51,15 @@ func (x *Rendition) AnswerPlaylist(
 	d, valid := message.ParseDirectives(query)
 	m, err := x.Await(ctx, func(m *playlist.Media) bool {
 		valid = valid && d.Sequence <= m.Next()+1
-		return !valid || d.MetBy(m)
+		return !valid || d.MetBy(m) && (q.First < m.Next() || m.Ended)
 	})
 	if err != nil {
 		return message.Response{}, err
 	}
-	return d.Answer(&m, valid, x.document(variant{q.Run, q.File, d.Skip && q.Recorded}, annotate))
+	if q.First >= m.Next() {
+		return message.Response{}, message.ErrNotFound
+	}
+	return d.Answer(&m, valid, x.document(variant{q.Run, q.File, d.Skip && q.Recorded, q.First}, annotate))
 }
 
 // document returns the playlist as it is now.
@@ -69,6 +72,7 @@ func (x *Rendition) document(v variant, annotate func(*playlist.Media)) *message
 	m := x.Media
 	m.Folder, m.File = playlist.Folder{Run: v.run, Rendition: x.Field.Name}, v.file
 	annotate(&m)
+	m.DropBefore(v.first)
 	if x.annotations != x.Of.annotations || len(x.documents) == maxVariants {
 		clear(x.documents)
 		x.annotations = x.Of.annotations

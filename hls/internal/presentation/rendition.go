@@ -40,6 +40,7 @@ type Rendition struct {
 type variant struct {
 	run, file string
 	delta     bool
+	first     uint64 // the lowest segment that it lists
 }
 
 const (

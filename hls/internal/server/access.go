@@ -14,6 +14,7 @@ import (
 
 	"github.com/moqmesh/moqmesh/hls/internal/message"
 	"github.com/moqmesh/moqmesh/internal/controlapi/tokenid"
+	"github.com/moqmesh/moqmesh/internal/replay"
 	"github.com/moqmesh/moqmesh/internal/service/httpgate"
 	"github.com/moqmesh/moqmesh/internal/source"
 	"github.com/moqmesh/moqmesh/relay/auth"
@@ -71,6 +72,7 @@ func (s *Service) authorize(r *http.Request, q *message.Request) (auth.Grant, er
 		return auth.Grant{}, &auth.Refusal{Status: http.StatusForbidden, Code: "cdn-secret", Err: errors.New("the secret is not in cdn.secret_file")}
 	}
 	q.FromCDN = true
+	_, q.Since = s.audience.Public(time.Now(), q.Broadcast)
 	return auth.Grant{Root: q.Broadcast, Holder: "cdn", Public: true}, nil
 }
 
@@ -80,10 +82,7 @@ func (s *Service) authorizeViewer(r *http.Request, q *message.Request) (grant au
 	}
 	switch {
 	case q.Timeline: // it lists other runs as well
-		grant, err = s.gate.Rewind(r.Context(), q.Token, q.Broadcast, "")
-		if err != nil && !q.NamesRecording() && s.narrowToPublicRun(r.Context(), q) {
-			grant, err = s.gate.Rewind(r.Context(), q.Token, q.Broadcast, q.Run)
-		}
+		grant, err = s.authorizeTimeline(r.Context(), q)
 	case q.Recorded:
 		grant, err = s.gate.Rewind(r.Context(), q.Token, q.Broadcast, q.Run)
 	default:
@@ -108,6 +107,7 @@ func (s *Service) authorizeViewer(r *http.Request, q *message.Request) (grant au
 	} else if err == nil {
 		err = s.countViewer(r, grant)
 	}
+	q.Since = grant.Credential().LiveSince()
 	if grant.Scope != "" { // tokens that name no stream count as one stream of their account
 		q.Stream = cmp.Or(tokenid.Stream(grant.TokenID), grant.Scope)
 	}
@@ -124,13 +124,43 @@ func (s *Service) mayWatch(ctx context.Context, q message.Request, other string)
 	return err == nil && !q.FromCDN, true
 }
 
-// narrowToPublicRun turns the request of an anonymous viewer for the newest timeline, which may have private runs, into one for the
-// newest public run. It reports whether there is one.
-func (s *Service) narrowToPublicRun(ctx context.Context, q *message.Request) bool {
-	grant, ok := s.gate.SomeRuns(ctx, q.Token, q.Broadcast)
-	if !ok {
-		return false
+// authorizeTimeline decides about a request for the playlists of a timeline.
+func (s *Service) authorizeTimeline(ctx context.Context, q *message.Request) (auth.Grant, error) {
+	all, refusal := s.gate.Rewind(ctx, q.Token, q.Broadcast, "")
+	if refusal == nil {
+		return all, nil
 	}
+	some, ok := s.gate.SomeRuns(ctx, q.Token, q.Broadcast)
+	switch {
+	case !ok:
+		return all, refusal
+	case tokenid.Anonymous(some.Holder): // a timeline may have private runs beside public ones
+		if q.NamesRecording() || !s.narrowToPublicRun(some, q) {
+			return all, refusal
+		}
+	case q.Run == "": // a ticket reaches whole shows, but which one this is shows only once it is open
+		q.Span = &ticketSpan{s.gate, some, q.Broadcast}
+		if !s.gate.Reaches(some, replay.Prefix(q.Broadcast)) {
+			return all, refusal
+		}
+		return some, nil
+	}
+	return s.gate.Rewind(ctx, q.Token, q.Broadcast, q.Run)
+}
+
+// ticketSpan is the runs of a broadcast that a ticket reaches.
+type ticketSpan struct {
+	gate      *httpgate.Gate
+	grant     auth.Grant
+	broadcast string
+}
+
+// Hides reports whether a run is not among them.
+func (t *ticketSpan) Hides(run string) bool { return t.gate.Hides(t.grant, t.broadcast, run) }
+
+// narrowToPublicRun turns the request of an anonymous viewer for the newest timeline into one for the newest public run. It reports
+// whether there is one.
+func (s *Service) narrowToPublicRun(grant auth.Grant, q *message.Request) bool {
 	for run := range s.host.AnnouncedRuns(q.Broadcast) {
 		if !s.gate.Hides(grant, q.Broadcast, run) {
 			q.Run, q.Timeline, q.Narrowed = run, false, true

@@ -16,6 +16,7 @@ import (
 	"github.com/moqmesh/moqmesh/internal/evidence"
 	"github.com/moqmesh/moqmesh/internal/forwarded"
 	"github.com/moqmesh/moqmesh/internal/observe"
+	"github.com/moqmesh/moqmesh/internal/rights"
 	"github.com/moqmesh/moqmesh/internal/service/apilink"
 	"github.com/moqmesh/moqmesh/internal/service/expiry"
 	"github.com/moqmesh/moqmesh/internal/service/httpgate"
@@ -54,14 +55,14 @@ func (s *Service) apply(state apitypes.ServiceState) {
 }
 
 // publicHolder stands in the session log for all viewers of a stream who have no token.
-const publicHolder = "public"
+const publicHolder = rights.NoToken
 
 // authorizeLive decides about a request for a live broadcast. A public stream of the control API needs no token.
 func (s *Service) authorizeLive(ctx context.Context, q *message.Request) (auth.Grant, error) {
 	if now := time.Now(); q.Token == "" && s.gate.Ready() == nil {
-		if stream := s.audience.Public(now, q.Broadcast); stream != "" {
+		if stream, since := s.audience.Public(now, q.Broadcast); stream != "" {
 			grant := auth.Grant{
-				Root: q.Broadcast, Scope: share.Account(q.Broadcast), Public: true, Issued: now,
+				Root: q.Broadcast, Scope: share.Account(q.Broadcast), Public: true, Issued: now, From: since,
 				TokenID: tokenid.New(stream, publicHolder), Holder: publicHolder,
 			}
 			if s.gate.Holds(now, grant) { // the account is not suspended

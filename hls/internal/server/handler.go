@@ -177,8 +177,17 @@ func (s *Service) answerRecorded(ctx context.Context, q message.Request, query s
 	return a, cmp.Or(r.Validate(), err)
 }
 
-// openNamedRun returns the recording that a request names, unless its token is for another timeline.
+// openNamedRun returns the recording that a request names, unless its token is for another show.
 func (s *Service) openNamedRun(ctx context.Context, q message.Request) (*recorded.Recording, error) {
+	r, err := s.openAnyShow(ctx, q)
+	if err == nil && q.Span != nil && q.Span.Hides(r.ID) {
+		return nil, message.ErrNotFound
+	}
+	return r, err
+}
+
+// openAnyShow is openNamedRun without regard to the span of a ticket.
+func (s *Service) openAnyShow(ctx context.Context, q message.Request) (*recorded.Recording, error) {
 	if q.TimelineID != "" {
 		if q.Within != "" && q.Within != q.TimelineID {
 			return nil, message.ErrNotFound

@@ -11,6 +11,7 @@ import (
 	"github.com/moqmesh/moqmesh/hls/internal/message"
 	"github.com/moqmesh/moqmesh/hls/internal/parts"
 	"github.com/moqmesh/moqmesh/hls/internal/thumbnails"
+	"github.com/moqmesh/moqmesh/internal/rights"
 	"github.com/moqmesh/moqmesh/internal/service/httpgate"
 	"github.com/moqmesh/moqmesh/internal/thumbnail"
 	"github.com/moqmesh/moqmesh/relay/auth"
@@ -22,6 +23,7 @@ const thumbnailShare = 16
 var (
 	errNotLive     = &message.StatusError{Status: http.StatusNotFound, Text: "the broadcast is not live"}
 	errNoThumbnail = &message.StatusError{Status: http.StatusServiceUnavailable, Text: "no transcoder makes thumbnails of this broadcast"}
+	errJustOpened  = &message.StatusError{Status: http.StatusServiceUnavailable, Text: "the stream has only just been made public"}
 	errNoAnswer    = &message.StatusError{Status: http.StatusServiceUnavailable, Text: "the transcoder has not answered for the current publisher"}
 
 	thumbnailRefusals = map[thumbnail.Refusal]*message.StatusError{
@@ -35,6 +37,9 @@ var (
 
 // answerThumbnail returns that of a live broadcast. It starts no stream, so this server reads none of the media.
 func (s *Service) answerThumbnail(ctx context.Context, q message.Request) (message.Response, error) {
+	if time.Since(q.Since) < rights.ThumbnailAge {
+		return message.Response{}, errJustOpened
+	}
 	image, err := s.thumbnails.Get(ctx, q.Broadcast)
 	if err != nil {
 		return message.Response{}, s.thumbnailError(err)

@@ -62,7 +62,7 @@ func (s *Service) servedRun(ctx context.Context, q message.Request) (id string, 
 		a, err := s.answerThumbnail(ctx, q)
 		return a.Run, err
 	}
-	if q.Within != "" || q.TimelineID != "" {
+	if q.Within != "" || q.TimelineID != "" || q.Span != nil {
 		r, err := s.openNamedRun(ctx, q)
 		if err != nil {
 			return "", err

@@ -28,6 +28,7 @@ type clip struct {
 	query   url.Values
 	output  string
 	partial bool
+	offAir  bool
 }
 
 func newClip() *clip {
@@ -46,6 +47,7 @@ func newClip() *clip {
 		})
 	}
 	f.BoolVar(&c.partial, "partial", false, "leave out what is missing or damaged in the archive, instead of failing")
+	f.BoolVar(&c.offAir, "off-air", false, "with what the publisher of --run sent as a standby; only for the owner")
 	f.StringVar(&c.output, "output", "", "write to `FILE`, or with - to standard output; -o for short")
 	return c
 }
@@ -66,6 +68,9 @@ func (c *clip) Parse(args []string) error {
 func (c *clip) Run(ctx context.Context, std cli.Streams) error {
 	if err := c.archive.connect(ctx, true); err != nil {
 		return err
+	}
+	if c.offAir {
+		c.query.Set("off_air", "1")
 	}
 	if c.partial {
 		c.query.Set("partial", "1")

@@ -21,7 +21,7 @@ func accountMain(ctx context.Context, args []string, std cli.Streams) int {
 		{Name: "delete", Summary: "delete an account and close its tokens", Main: accountDeleteMain},
 		{Name: "keys", Summary: "list the keys of an account", Main: accountKeysMain},
 		{Name: "add-key", Summary: "create another key of an account and print it", Main: accountAddKeyMain},
-		{Name: "delete-key", Summary: "withdraw a key; the streams of the account stay", Main: accountDeleteKeyMain},
+		{Name: "delete-key", Summary: "withdraw a key, and what was issued with it", Main: accountDeleteKeyMain},
 	}
 	return cli.DispatchOrFirst(ctx, "moqmesh account", list, args, std)
 }
@@ -159,8 +159,12 @@ key, create the new one, use it everywhere, then delete the old one.
 }
 
 func accountDeleteKeyMain(ctx context.Context, args []string, std cli.Streams) int {
-	c := newAccountCall("delete-key", "ACCOUNT KEY_ID", "Withdraws a key of an account. Its streams, tokens and other keys stay.\n")
+	c := newAccountCall("delete-key", "ACCOUNT KEY_ID", "Withdraws a key of an account, with the tokens, links and stream keys that were made with it. Its streams stay.\n")
+	keep := c.flags.Bool("keep-issued", false, "those tokens, links and stream keys stay valid, as a routine rotation wants")
 	return accountCall(ctx, c, args, std, 2, func(account controlapi.AccountResource, rest []string) error {
+		if *keep {
+			return account.RetireKey(ctx, rest[0])
+		}
 		return account.DeleteKey(ctx, rest[0])
 	})
 }

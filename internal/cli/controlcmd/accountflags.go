@@ -94,6 +94,7 @@ func addLimits(flags *cli.FlagSet) body {
 	flags.Var(limitFlag{sent, "max_recording_bytes", byteCount, `bytes such as "500GB"`}, "max-recording-bytes", "`SIZE` of the recordings that each archive keeps, or none for the archive's own limit")
 	flags.Var(limitFlag{sent, "max_recording_age_s", seconds, `a duration such as "30d"`}, "max-recording-age", "`DURATION` for which archives keep its recordings, or none for their own limit")
 	flags.Var(switchFlag{sent, "one_viewer_per_seat"}, "one-viewer-per-seat", "in all its streams: of viewers who share a seat, only the newest stays")
+	flags.Var(switchFlag{sent, "shared_seats"}, "shared-seats", "several viewers may watch from one seat although --max-viewers is set")
 	flags.Func("over-limit", "`ACTION` at a limit: refuse new viewers (the default), only warn, or also cut_off its viewers once the traffic is used up", func(written string) (err error) {
 		sent["over_limit"], err = parseOverLimit(written)
 		return err
@@ -108,6 +109,7 @@ func addStreamFlags(flags *cli.FlagSet) body {
 	flags.Var(switchFlag{sent, "public"}, "public", "anybody may watch")
 	flags.Var(switchFlag{sent, "protected"}, "protected", "relays of a fleet pull it over two routes, at twice the traffic between them")
 	flags.Var(switchFlag{sent, "one_viewer_per_seat"}, "one-viewer-per-seat", "of viewers who share a seat, only the newest stays")
+	flags.Var(switchFlag{sent, "shared_seats"}, "shared-seats", "several viewers may watch from one seat although --seats is set")
 	flags.Var(switchFlag{sent, "record"}, "record", "archives record it")
 	flags.Var(switchFlag{sent, "rewind"}, "rewind", "its viewers may rewind, and download clips")
 	flags.Var(switchFlag{sent, "transcode"}, "transcode", "transcoders make smaller renditions of it, and AAC from Opus")

@@ -36,6 +36,7 @@ type wantedAccount struct {
 	MaxStreams    *countValue    `toml:"max_streams" json:"max_streams"`
 	MaxViewers    *countValue    `toml:"max_viewers" json:"max_viewers"`
 	MaxMonthBytes *sizeValue     `toml:"max_month_bytes" json:"max_month_bytes"`
+	SharedSeats   *bool          `toml:"shared_seats" json:"shared_seats"`
 	OneViewer     *bool          `toml:"one_viewer_per_seat" json:"one_viewer_per_seat"`
 	OverLimit     string         `toml:"over_limit" json:"over_limit"`
 	Streams       []wantedStream `toml:"streams" json:"streams"`
@@ -48,22 +49,23 @@ type wantedAccount struct {
 }
 
 type wantedStream struct {
-	Namespace string      `toml:"namespace" json:"namespace"`
-	Seats     *countValue `toml:"seats" json:"seats"`
-	TurnS     *countValue `toml:"turn_s" json:"turn_s"`
-	Public    *bool       `toml:"public" json:"public"`
-	Protected *bool       `toml:"protected" json:"protected"`
-	OneViewer *bool       `toml:"one_viewer_per_seat" json:"one_viewer_per_seat"`
-	Record    *bool       `toml:"record" json:"record"`
-	Rewind    *bool       `toml:"rewind" json:"rewind"`
-	Transcode *bool       `toml:"transcode" json:"transcode"`
-	Region    *string     `toml:"region" json:"region"`
-	HLSAccess string      `toml:"hls_access" json:"hls_access"`
-	Keys      []string    `toml:"keys" json:"keys"` // names of stream keys
+	Namespace   string      `toml:"namespace" json:"namespace"`
+	Seats       *countValue `toml:"seats" json:"seats"`
+	TurnS       *countValue `toml:"turn_s" json:"turn_s"`
+	Public      *bool       `toml:"public" json:"public"`
+	Protected   *bool       `toml:"protected" json:"protected"`
+	SharedSeats *bool       `toml:"shared_seats" json:"shared_seats"`
+	OneViewer   *bool       `toml:"one_viewer_per_seat" json:"one_viewer_per_seat"`
+	Record      *bool       `toml:"record" json:"record"`
+	Rewind      *bool       `toml:"rewind" json:"rewind"`
+	Transcode   *bool       `toml:"transcode" json:"transcode"`
+	Region      *string     `toml:"region" json:"region"`
+	HLSAccess   string      `toml:"hls_access" json:"hls_access"`
+	Keys        []string    `toml:"keys" json:"keys"` // names of stream keys
 }
 
 // wantedFields are all names in such a file.
-var wantedFields = []string{"accounts", "name", "suspended", "max_streams", "max_viewers", "max_month_bytes", "over_limit", "streams", "namespace", "seats", "turn_s", "public", "protected", "one_viewer_per_seat", "keys",
+var wantedFields = []string{"accounts", "name", "suspended", "max_streams", "max_viewers", "max_month_bytes", "over_limit", "streams", "namespace", "seats", "turn_s", "public", "protected", "one_viewer_per_seat", "shared_seats", "keys",
 	"max_broadcasts", "max_publish_bps", "hls_access",
 	"record", "rewind", "max_recording_bytes", "max_recording_age_s", "transcode", "max_transcoded_streams", "region"}
 

@@ -196,6 +196,7 @@ func (a wantedAccount) steps(had *existing, prune bool) (steps []step) {
 	d.limit("max_broadcasts", had.MaxBroadcasts, (*int64)(a.MaxBroadcasts))
 	d.limit("max_publish_bps", had.MaxPublishBPS, (*int64)(a.MaxPublishBPS))
 	d.flag("one_viewer_per_seat", had.OneViewer, a.OneViewer)
+	d.flag("shared_seats", had.SharedSeats, a.SharedSeats)
 	if a.OverLimit != "" || prune {
 		d.choice("over_limit", cmp.Or(had.OverLimit, "refuse"), cmp.Or(a.OverLimit, "refuse"))
 	}
@@ -228,6 +229,7 @@ func (w wantedStream) steps(account string, of *existing, prune bool) (steps []s
 	d.flag("public", had.Public, w.Public)
 	d.flag("protected", had.Protected, w.Protected)
 	d.flag("one_viewer_per_seat", had.OneViewer, w.OneViewer)
+	d.flag("shared_seats", had.SharedSeats, w.SharedSeats)
 	d.flag("record", had.Record, w.Record)
 	d.flag("rewind", had.Rewind, w.Rewind)
 	if w.transcodes() { // switching it off is an earlier step

@@ -96,9 +96,11 @@ type clipCall func(*controlapi.Client, context.Context, string, controlapi.Field
 func printClip(ctx context.Context, name, argument, what string, clip clipCall, args []string, std cli.Streams) int {
 	c := newCall(name, argument, "Prints the address of "+what+" as an MP4 file, or a line for each file if its\nformat changes. It works for an hour, and only between --from and --to.\n\"moqmesh fleet kick\" withdraws it, by the token_id that --json prints.\n"+ownKey).withJSON()
 	from := c.flags.String("from", "", "`POSITION` of the start, such as 1m30s, or -5m from the end")
-	to := c.flags.String("to", "", "`POSITION` of the end")
+	to := c.flags.String("to", "", "`POSITION` of the end; default: the end so far")
+	follow := c.flags.Bool("follow", false, "grow with a live show, until access to its stream narrows")
+	offAir := c.flags.Bool("off-air", false, "with what a recording's publisher sent as a standby; not for a timeline")
 	return c.run(args, std, 1, func(api *controlapi.Client, rest []string) error {
-		v, doc, err := clip(api, ctx, rest[0], controlapi.Fields{"from": *from, "to": *to})
+		v, doc, err := clip(api, ctx, rest[0], controlapi.Fields{"from": *from, "to": *to, "follow": *follow, "off_air": *offAir})
 		if err != nil || c.json {
 			return c.dump(std.Out, doc, err)
 		}

@@ -187,7 +187,7 @@ func streamChangeMain(ctx context.Context, args []string, std cli.Streams) int {
 	body := addStreamFlags(c.flags)
 	return c.one(ctx, args, std, 1, func(stream controlapi.StreamResource, _ []string) error {
 		if len(body) == 0 {
-			return c.flags.UsageErrorf("nothing to change: name --seats, --turn, --public, --protected, --one-viewer-per-seat, --record, --rewind, --transcode, --hls-access or --region")
+			return c.flags.UsageErrorf("nothing to change: name --seats, --turn, --public, --protected, --one-viewer-per-seat, --shared-seats, --record, --rewind, --transcode, --hls-access or --region")
 		}
 		return stream.Change(ctx, body)
 	})

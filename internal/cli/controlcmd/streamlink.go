@@ -13,7 +13,7 @@ import (
 )
 
 func streamLinkMain(ctx context.Context, args []string, std cli.Streams) int {
-	c := newStreamCall("link", "STREAM", "Prints a link to the watch page. For a private stream it holds one seat, and stops\nworking when its time is up. Where viewers are limited, it also stops 30 s after its\nviewer has left.\n")
+	c := newStreamCall("link", "STREAM", "Prints a link to the watch page. For a private stream it holds one seat, and stops\nworking when its time is up. It rewinds only the shows that are live meanwhile.\n")
 	c.withJSON()
 	var valid time.Duration
 	c.flags.DurationVar(&valid, "valid", 24*time.Hour, "`DURATION` for which the link works, up to 7d")

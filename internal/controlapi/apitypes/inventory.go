@@ -17,6 +17,8 @@ type ArchiveReport struct {
 	Complete bool          `json:"complete,omitempty" doc:"with this report, the epoch has named all recordings"`
 	Twins    []string      `json:"twins,omitempty" maxItems:"16" doc:"ids of the archives whose recordings it serves too"`
 
+	Withdrawals *WithdrawalReport `json:"withdrawals,omitempty" doc:"absent = the archive keeps none"`
+
 	_ struct{} `additionalProperties:"true"` // a newer archive may say more
 }
 
@@ -57,6 +59,8 @@ type ArchiveOrders struct {
 	Delete map[string]string   `json:"delete,omitempty" doc:"recordings to delete, each with who ordered it"`
 
 	Timelines bool `json:"timelines,omitempty" doc:"the API keeps the timelines of runs; 0.4.0 ignores them"`
+
+	Withdrawals *WithdrawalNews `json:"withdrawals,omitempty"`
 }
 
 // ListedRecording is a recording as its account sees it.

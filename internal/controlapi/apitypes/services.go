@@ -3,6 +3,7 @@ package apitypes
 import (
 	"net/url"
 	"strings"
+	"time"
 
 	"github.com/moqmesh/moqmesh/internal/condition"
 )
@@ -76,10 +77,11 @@ type TranscodeRules struct {
 
 // PublicRules say what an HLS server serves without a token, and what it does not serve with one.
 type PublicRules struct {
-	Rev     uint64            `json:"rev" doc:"revision of the streams"`
-	Streams map[string]string `json:"streams,omitempty" doc:"their ids by path; only the deprecated report leaves them out, if it has this revision"`
-	NoHLS   map[string]bool   `json:"no_hls,omitempty" doc:"ids of the streams whose viewers get no HLS; left out like streams"`
-	Full    map[string]bool   `json:"full,omitempty" doc:"as in AccountLimits, which is where the answer to a poll has it"`
+	Rev     uint64               `json:"rev" doc:"revision of the streams"`
+	Streams map[string]string    `json:"streams,omitempty" doc:"their ids by path; only the deprecated report leaves them out, if it has this revision"`
+	Since   map[string]time.Time `json:"since,omitempty" doc:"from when on the media of those that have been private is public, by path; left out like streams"`
+	NoHLS   map[string]bool      `json:"no_hls,omitempty" doc:"ids of the streams whose viewers get no HLS; left out like streams"`
+	Full    map[string]bool      `json:"full,omitempty" doc:"as in AccountLimits, which is where the answer to a poll has it"`
 }
 
 // ParseServiceURL reads a public address of a service. It has a host, and no user, query or fragment.

@@ -22,6 +22,7 @@ type Account struct {
 	MaxViewers    *int64     `json:"max_viewers,omitempty" doc:"how many viewers all its streams may have at once; absent = no limit"`
 	MaxMonthBytes *int64     `json:"max_month_bytes,omitempty" doc:"how much relays may send to its viewers in a calendar month (UTC), in bytes; absent = no limit"`
 	OneViewer     bool       `json:"one_viewer_per_seat,omitempty" doc:"in all its streams: of sessions that watch from one seat, only the newest stays"`
+	SharedSeats   bool       `json:"shared_seats,omitempty" doc:"several viewers may watch from one seat although max_viewers is set"`
 	OverLimit     string     `json:"over_limit,omitempty" enum:"refuse,warn,cut_off" doc:"at a limit on viewers or traffic: refuse new viewers (the default), only warn, or also cut off its viewers once the traffic is used up"`
 
 	MaxRecordingBytes *int64 `json:"max_recording_bytes,omitempty" doc:"how much each archive keeps of its recordings, in bytes; absent = as the archive is set"`
@@ -43,10 +44,13 @@ type Stream struct {
 	Protected bool      `json:"protected" doc:"relays pull it over two routes, at twice the traffic between them"`
 	OneViewer bool      `json:"one_viewer_per_seat,omitempty" doc:"of sessions that watch from one seat, only the newest stays"`
 	Record    bool      `json:"record,omitempty" doc:"archives record it"`
-	Rewind    bool      `json:"rewind,omitempty" doc:"the tokens of its viewers also cover its recordings"`
+	Rewind    bool      `json:"rewind,omitempty" doc:"its viewers may rewind the shows that are live while their tokens are valid, and anonymous ones its public recordings"`
 	Transcode bool      `json:"transcode,omitempty" doc:"transcoders make smaller renditions of it, and AAC from Opus"`
 	Created   time.Time `json:"created"`
 	Exposed   bool      `json:"exposed,omitempty" doc:"an outdated relay or archive opens it to the tokens of a stream above it; only for operators"`
+
+	SharedSeats bool `json:"shared_seats,omitempty" doc:"several viewers may watch from one seat although seats are limited"`
+	Unconfirmed bool `json:"unconfirmed,omitempty" doc:"it was public in the backup that the store was restored from, and is private until public is set"`
 
 	Region        string `json:"region,omitempty" doc:"id of the region whose origin its publishers use; absent = home"`
 	RegionIgnored string `json:"region_ignored,omitempty" doc:"why region has no effect; absent = it has"`

@@ -9,9 +9,11 @@ import (
 // The random text of an id may follow marks, each of which ends with a hyphen. The marks of publishers and clips come first.
 const (
 	endMark      = "e" // and Unix seconds in base 36
+	offAirMark   = "a"
 	noHLSMark    = "n"
 	operatorMark = "o"
 	rewindMark   = "r"
+	showMark     = "s" // and AllShows, or a timeline's id without timelinePrefix
 )
 
 // WithEnd marks the random text of a token that no renewal takes beyond a time; zero = there is none. The id is signed, so
@@ -59,6 +61,37 @@ func WithRewind(random string) string { return rewindMark + "-" + random }
 func HasRewind(id string) bool {
 	_, found := mark(id, rewindMark)
 	return found
+}
+
+// WithOffAir marks the random text of a clip's token that also opens what its run has sent as a standby.
+func WithOffAir(random string) string { return offAirMark + "-" + random }
+
+// HasOffAir reports whether an id has that mark.
+func HasOffAir(id string) bool {
+	_, found := mark(id, offAirMark)
+	return found
+}
+
+// AllShows stands for every recording of a stream, in place of the id of one timeline.
+const AllShows = "all"
+
+const timelinePrefix = "tl_"
+
+// WithShow marks the random text of a viewer's token that is granted a show by name: the id of a timeline, or [AllShows].
+func WithShow(random, show string) string {
+	if show == "" {
+		return random
+	}
+	return showMark + strings.TrimPrefix(show, timelinePrefix) + "-" + random
+}
+
+// Show returns the name that [WithShow] has put into an id; "" = none.
+func Show(id string) string {
+	show, found := mark(id, showMark)
+	if !found || show == AllShows {
+		return show
+	}
+	return timelinePrefix + show
 }
 
 // mark returns the rest of the mark that begins with a letter, and whether the id has one.

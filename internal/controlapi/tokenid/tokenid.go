@@ -66,8 +66,15 @@ const (
 
 // ForOneViewer marks an id as that of a seat from which only one viewer may watch. All its tokens get the same mark.
 func ForOneViewer(id, stream, subject string) string {
+	return id + seatMark + seatKey(stream, subject)
+}
+
+// SeatOf returns the id of the seat that a viewer has in a stream.
+func SeatOf(stream, subject string) string { return seatPrefix + seatKey(stream, subject) }
+
+func seatKey(stream, subject string) string {
 	sum := sha256.Sum256([]byte(stream + " " + subject))
-	return id + seatMark + hex.EncodeToString(sum[:keyBytes])
+	return hex.EncodeToString(sum[:keyBytes])
 }
 
 // Seat returns the id of the seat of a token with that mark; "" = it has none. A relay lists it among the ids of tokens

@@ -211,17 +211,19 @@ func (g *Gate) Recordings(ctx context.Context, jwt, broadcast, run string) (auth
 	return grant, err
 }
 
-// SomeRuns returns what an anonymous viewer's token may read of the runs of a broadcast, relative to their [replay.Prefix]. Such
-// a token can have some of them without having all.
+// SomeRuns returns what a viewer's token may read of the runs of a broadcast, relative to their [replay.Prefix]. Such a token can
+// have some of them without having all.
 func (g *Gate) SomeRuns(ctx context.Context, jwt, broadcast string) (grant auth.Grant, ok bool) {
 	grant, err := g.Below(ctx, jwt, replay.Prefix(broadcast))
-	return grant, err == nil && tokenid.Anonymous(grant.Holder)
+	if err != nil || !grant.Credential().HasSpan() {
+		return grant, false
+	}
+	return grant, tokenid.Anonymous(grant.Holder) || grant.Subscribe.Match(anyRun)
 }
 
-// Hides reports whether a run is private, and the grant that of an anonymous viewer.
+// Hides reports whether a run lies outside the span of a grant.
 func (g *Gate) Hides(grant auth.Grant, broadcast, run string) bool {
-	return grant.Scope != "" && tokenid.Anonymous(grant.Holder) &&
-		rights.Private(g.scopes.Get(), grant.Scope, tokenid.Stream(grant.TokenID), replay.Path(broadcast, run))
+	return grant.Scope != "" && grant.Credential().Hidden(g.scopes.Get(), replay.Path(broadcast, run))
 }
 
 // Unbounded returns a grant that the boundaries between streams do not limit.
@@ -236,7 +238,7 @@ func (g *Gate) Reaches(grant auth.Grant, path string) bool {
 }
 
 // Holds reports whether a grant is still valid: its token has not expired or been revoked, its account is not suspended or cut off, and its
-// path has neither passed to another stream nor become private.
+// path has neither passed to another stream nor left its span.
 func (g *Gate) Holds(now time.Time, grant auth.Grant) bool {
 	if !grant.Expires.IsZero() && !now.Before(grant.Expires) {
 		return false
@@ -256,13 +258,14 @@ func (g *Gate) Holds(now time.Time, grant auth.Grant) bool {
 // ErrRevoked is the cause with which the context of Guard ends.
 var ErrRevoked = errors.New("the token no longer holds")
 
-// Guard returns a context for a long response, which ends within a second once the grant no longer holds. The caller must call stop.
-func (g *Gate) Guard(ctx context.Context, grant auth.Grant) (_ context.Context, stop func()) {
+// Guard returns a context for a long response, which ends within a second once the grant no longer holds, or hidden reports that
+// it no longer reaches what is being sent. The caller must call stop.
+func (g *Gate) Guard(ctx context.Context, grant auth.Grant, hidden func() bool) (_ context.Context, stop func()) {
 	ctx, cancel := context.WithCancelCause(ctx)
 	var watching sync.WaitGroup
 	watching.Go(func() {
 		for now := range timing.Ticks(ctx, time.Second) {
-			if !g.Holds(now, grant) {
+			if !g.Holds(now, grant) || hidden() {
 				cancel(ErrRevoked)
 			}
 		}

@@ -15,6 +15,9 @@ import (
 // restored archive is the same one to the API, which then learns that its recordings are gone.
 const archiveFormatFile = "archive.format"
 
+// withdrawalsFile is left out: a restored store would take it for proof that nothing was withdrawn after the backup.
+const withdrawalsFile = "archive.withdrawals"
+
 func (c *creation) addRecordings(ctx context.Context) error {
 	if c.Store == "" {
 		return nil
@@ -68,7 +71,7 @@ func (c *creation) addArchiveFolder(ctx context.Context, name, dir string) error
 		for _, e := range entries {
 			entry, file := name+"/"+e.Name(), filepath.Join(dir, e.Name())
 			switch {
-			case isManifest(e) != manifests || e.Name() == lostAndFound || strings.HasSuffix(e.Name(), ".tmp"):
+			case isManifest(e) != manifests || e.Name() == lostAndFound || e.Name() == withdrawalsFile || strings.HasSuffix(e.Name(), ".tmp"):
 			case e.IsDir() && !strings.Contains(e.Name(), "."): // the others are caches
 				err = c.addArchiveFolder(ctx, entry, file)
 			case e.Type().IsRegular():

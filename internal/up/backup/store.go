@@ -91,7 +91,8 @@ func (r *restoration) fillStore(ctx context.Context) error {
 	err = parts.StoreCommand(r.options.Bin, at, "restore", r.options.Folder.Path(state.Restoring)).Run(ctx)
 	switch {
 	case err == nil:
-		r.note("Whatever was changed since then is undone: withdrawn keys work again, and newer accounts, streams and keys are gone.")
+		r.note("Newer accounts, streams and keys are gone. If you have the archive's last folder, put it in place before the first start: " +
+			"it says what was withdrawn since. Otherwise withdrawn keys work again, and public streams are private until 'moqmesh fleet confirm'.")
 	case r.Store == postgres && strings.HasSuffix(err.Error(), "the store is not empty"):
 		r.note("The PostgreSQL database has accounts or other data of yours, and was left as it is. To return to the backup's data, restore with --postgres and an empty database.")
 	case r.Store == postgres:

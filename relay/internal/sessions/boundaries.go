@@ -5,6 +5,7 @@ import (
 	"sync"
 
 	"github.com/moqmesh/moqmesh/internal/gate"
+	"github.com/moqmesh/moqmesh/internal/rights"
 	"github.com/moqmesh/moqmesh/moq/session"
 	"github.com/moqmesh/moqmesh/relay/auth"
 )
@@ -98,22 +99,27 @@ func (p *usedPaths) adopt(g *auth.Grant) {
 	}
 }
 
-// ApplyBoundaries ends the sessions and responses that use a path which has passed to another stream. moved reports whether the
-// boundaries of an account have changed; it is called once for each.
-func (t *Table) ApplyBoundaries(moved func(scope string) bool) {
+// wake has the session look for broadcasts that it may see now.
+func (p *usedPaths) wake() {
+	p.mu.Lock()
+	defer p.mu.Unlock()
+	p.moved.Open()
+}
+
+// ApplyChanges ends the sessions and responses that use a path which a new scope file has taken from them, and tells the others
+// of what they have gained.
+func (t *Table) ApplyChanges(changes *rights.Changes) {
 	t.responses.end(func(g auth.Grant) bool { return g.Stream != "" && !g.MaySubscribe("") })
-	affected := make(map[string]bool)
 	for _, s := range t.List() {
 		st := s.Status()
 		if st.Engine == nil || st.Grant.Stream == "" {
 			continue
 		}
-		scope := st.Grant.Scope
-		if _, known := affected[scope]; !known {
-			affected[scope] = moved(scope)
-		}
-		if affected[scope] && !s.used.review(&st.Grant) {
-			s.Log.Info("a name has passed to another stream, closing session")
+		switch effect := changes.For(st.Grant.Credential()); {
+		case effect == rights.Widened:
+			s.used.wake()
+		case effect == rights.Moved && !s.used.review(&st.Grant):
+			s.Log.Info("the token no longer reaches a name that is in use, closing session")
 			st.Engine.Close(session.CodeNoError, RightsChanged)
 		}
 	}

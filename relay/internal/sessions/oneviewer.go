@@ -8,12 +8,12 @@ import (
 	"sync"
 	"time"
 
-	"github.com/moqmesh/moqmesh/internal/controlapi/tokenid"
 	"github.com/moqmesh/moqmesh/internal/timing"
 	"github.com/moqmesh/moqmesh/moq/session"
+	"github.com/moqmesh/moqmesh/token"
 )
 
-// The control API can mark the tokens of a seat as being for one viewer. The newest session that watches from such a seat
+// Package rights says which seats are for one viewer. The newest session that watches from such a seat
 // stays: an older one may be what a failover has left behind. The API applies the same rule between relays.
 const (
 	seatPeriod = time.Second
@@ -102,7 +102,11 @@ func (t *Table) occupants() (all []occupant) {
 	t.mu.Lock()
 	for _, s := range t.all {
 		if st := s.Status(); st.Engine != nil && st.Grant.Scope != "" {
-			if seat := tokenid.Seat(st.Grant.TokenID); seat != "" {
+			var file *token.ScopeFile
+			if st.Grant.ScopeFile != nil {
+				file = st.Grant.ScopeFile()
+			}
+			if seat := st.Grant.Credential().Seat(file); seat != "" {
 				all = append(all, occupant{id: s.ID, seat: seat, engine: st.Engine})
 			}
 		}

@@ -20,6 +20,7 @@ type fetchRequest struct {
 	broadcast, track string
 	latest           bool
 	group            uint64
+	since            time.Time // the client gets no group that began earlier
 }
 
 func parseFetch(path, group string) (f fetchRequest, err error) {
@@ -60,6 +61,7 @@ func (r *Relay) serveFetch(w http.ResponseWriter, req *http.Request) {
 	ctx, responded := r.Sessions.Respond(ctx, g)
 	defer responded()
 	f.broadcast = g.Root // the authorizer may have changed it
+	f.since = g.Credential().GroupsSince(f.track)
 	if !readable(g, g.Root) || r.Closed(g) {
 		text(w, http.StatusForbidden, "not granted\n")
 		return
@@ -104,11 +106,15 @@ func findGroup(ctx context.Context, origin *moq.Origin, f fetchRequest) (g *moq.
 	}
 	key := moq.TrackKey{Suffix: suffix, Name: f.track}
 	if f.latest {
-		return latestGroup(ctx, b, key)
+		return latestGroup(ctx, b, key, f.since)
 	}
 	t, err := b.Hold(key)
 	if err != nil {
 		return nil, nil, err
+	}
+	if t.Withholds(f.group, f.since) {
+		t.Drop()
+		return nil, nil, moq.ErrNotFound
 	}
 	if _, err = t.Info(ctx); err != nil {
 		t.Drop()
@@ -127,8 +133,8 @@ func findGroup(ctx context.Context, origin *moq.Origin, f fetchRequest) (g *moq.
 	return &fetched.GroupReader, done, nil
 }
 
-func latestGroup(ctx context.Context, b *moq.Broadcast, key moq.TrackKey) (*moq.GroupReader, func(), error) {
-	sub, err := b.Subscribe(key, moq.SubscribeOptions{}, nil) // the live edge and nothing before it
+func latestGroup(ctx context.Context, b *moq.Broadcast, key moq.TrackKey, since time.Time) (*moq.GroupReader, func(), error) {
+	sub, err := b.Subscribe(key, moq.SubscribeOptions{Since: since}, nil) // the live edge and nothing before it
 	if err != nil {
 		return nil, nil, err
 	}

@@ -1,0 +1,246 @@
+package store
+
+import (
+	"cmp"
+	"context"
+	"database/sql"
+	"errors"
+	"strconv"
+	"time"
+
+	"github.com/moqmesh/moqmesh/internal/controlapi/apitypes"
+	"github.com/moqmesh/moqmesh/internal/controlapi/tokenid"
+	"github.com/moqmesh/moqmesh/internal/rights"
+)
+
+// This file keeps a restore from opening anything. The streams that were public in the backup stay private until an archive has
+// given back the withdrawals made since then, or until somebody makes them public.
+
+// Rows of the table revisions, with the time of the backup in Unix milliseconds.
+const (
+	justRestored = "just restored" // the public streams have yet to be held
+	awaiting     = "awaiting"      // they are held
+)
+
+// noteBackupTime has the next migration hold the public streams. The backup's schema may not know how.
+func noteBackupTime(ctx context.Context, tx *sql.Tx, backup time.Time) error {
+	_, err := tx.ExecContext(ctx, `INSERT INTO revisions (name, value) VALUES ($1, $2) ON CONFLICT (name) DO UPDATE SET value = excluded.value`,
+		justRestored, toMs(backup))
+	return err
+}
+
+// holdPublicStreams makes those of a store that has just been restored private, as from the time of its backup.
+func (s *database) holdPublicStreams(ctx context.Context, now time.Time) error {
+	var backup int64
+	err := s.read.QueryRowContext(ctx, `SELECT value FROM revisions WHERE name = $1`, justRestored).Scan(&backup)
+	if errors.Is(err, sql.ErrNoRows) {
+		return nil
+	} else if err != nil {
+		return explain("read when the store was restored", err)
+	}
+	return s.change(ctx, "hold public streams", func(tx *sql.Tx) error {
+		first, err := affected(tx.ExecContext(ctx, `DELETE FROM revisions WHERE name = $1`, justRestored))
+		if err != nil || first == 0 { // another instance was faster
+			return err
+		}
+		// If streams of the backup were waiting themselves, the earlier time stands.
+		_, err = tx.ExecContext(ctx, `DELETE FROM revisions WHERE name = $1 AND NOT EXISTS (SELECT 1 FROM streams WHERE unconfirmed <> 0)`, awaiting)
+		if err != nil {
+			return err
+		}
+		held, err := affected(tx.ExecContext(ctx, `UPDATE streams SET public = 0, unconfirmed = 1, private_ms = $1 WHERE public <> 0`, backup))
+		if err != nil || held == 0 {
+			return err
+		}
+		if _, err := tx.ExecContext(ctx, `INSERT INTO revisions (name, value) VALUES ($1, $2) ON CONFLICT (name) DO NOTHING`, awaiting, backup); err != nil {
+			return err
+		}
+		return reviseStreams(ctx, tx, now)
+	})
+}
+
+func reviseStreams(ctx context.Context, tx *sql.Tx, now time.Time) error {
+	if err := reviseAccess(ctx, tx, now); err != nil {
+		return err
+	}
+	return bump(ctx, tx, routesRevision, now)
+}
+
+// unconfirmedSince returns the time of the backup in Unix milliseconds, if streams are waiting for confirmation.
+func unconfirmedSince(ctx context.Context, q querier) (backup int64, waiting bool, err error) {
+	err = q.QueryRowContext(ctx, `SELECT value FROM revisions WHERE name = $1 AND EXISTS (SELECT 1 FROM streams WHERE unconfirmed <> 0)`, awaiting).Scan(&backup)
+	if errors.Is(err, sql.ErrNoRows) {
+		return 0, false, nil
+	}
+	return backup, err == nil, err
+}
+
+// reapplyMissing applies the withdrawals of a report that the store lacks, and returns them. Once an archive has given back all up
+// to a time after the backup, the held streams that none of them concerns are public again.
+func (s *Store) reapplyMissing(
+	ctx context.Context, now time.Time, r apitypes.WithdrawalReport, newKey func(time.Time) (SigningKey, error),
+) (missing []apitypes.Withdrawal, err error) {
+	if missing, err = missingWithdrawals(ctx, s.read, now, r.Kept); err != nil {
+		return nil, explain("read withdrawals", err)
+	}
+	for _, w := range missing {
+		if err := s.reapply(ctx, now, w, newKey); err != nil && !errors.Is(err, ErrNotFound) { // it is about something that the backup lacks
+			return nil, err
+		}
+		if err := s.change(ctx, "save withdrawal", func(tx *sql.Tx) error { return saveWithdrawal(ctx, tx, now, w) }); err != nil {
+			return nil, err
+		}
+	}
+	backup, waiting, err := unconfirmedSince(ctx, s.read)
+	if !waiting || r.Synced <= backup {
+		return missing, explain("read withdrawals", err)
+	}
+	return missing, s.change(ctx, "release public streams", func(tx *sql.Tx) error {
+		if _, err := tx.ExecContext(ctx, `UPDATE streams SET public = 1, unconfirmed = 0 WHERE unconfirmed <> 0`); err != nil {
+			return err
+		}
+		return reviseStreams(ctx, tx, now)
+	})
+}
+
+// missingWithdrawals returns those among some that the store has never had.
+func missingWithdrawals(ctx context.Context, q querier, now time.Time, kept []apitypes.Withdrawal) (missing []apitypes.Withdrawal, err error) {
+	if len(kept) == 0 {
+		return nil, nil
+	}
+	var count, forgotten int64 // a full table has forgotten those before its oldest
+	if err := q.QueryRowContext(ctx, `SELECT COUNT(*), COALESCE(MIN(at_ms), 0) FROM withdrawals WHERE until_ms = 0`).Scan(&count, &forgotten); err != nil {
+		return nil, err
+	}
+	if count < apitypes.MaxWithdrawals {
+		forgotten = 0
+	}
+	for _, w := range kept {
+		var known int64
+		err := q.QueryRowContext(ctx, `SELECT COALESCE(MAX(at_ms), 0) FROM withdrawals WHERE kind = $1 AND scope = $2 AND stream = $3 AND id = $4`,
+			w.Kind, w.Scope, w.Stream, w.ID).Scan(&known)
+		if err != nil {
+			return nil, err
+		}
+		if w.At > max(known, forgotten) && (w.Until == 0 || w.Until > toMs(now)) {
+			missing = append(missing, w)
+		}
+	}
+	return missing, nil
+}
+
+// reapply takes away again what a withdrawal has. It deletes no account and no stream, which an archive has no right to order: it
+// closes them instead.
+func (s *Store) reapply(ctx context.Context, now time.Time, w apitypes.Withdrawal, newKey func(time.Time) (SigningKey, error)) (err error) {
+	switch w.Kind {
+	case tokenKicked:
+		if err := s.Kick(ctx, now, w.Scope, w.ID); !errors.Is(err, ErrNotFound) {
+			return err
+		}
+		return s.closeUnknown(ctx, now, Closed{ID: w.ID, Scope: w.Scope, Issued: fromMs(w.At), Expires: fromMs(w.Until)})
+	case viewersKicked:
+		return cmp.Or(s.KickViewers(ctx, now, w.Scope, w.Stream), s.closeUnknown(ctx, now, issuedBefore(w, w.Stream)))
+	case streamKeyRemoved:
+		return cmp.Or(s.RemoveStreamKey(ctx, now, w.Scope, w.Stream, w.ID), s.closeUnknown(ctx, now, issuedBefore(w, w.Stream)))
+	case keyRetired:
+		return s.RemoveAccountKey(ctx, now, w.Scope, w.ID, true)
+	case keyRemoved:
+		return cmp.Or(s.closeAllUnknown(ctx, now, w), s.RemoveAccountKey(ctx, now, w.Scope, w.ID, false))
+	case madePrivate:
+		return s.reapplyPrivate(ctx, now, w)
+	case rewindOff:
+		_, err = s.UpdateStream(ctx, w.Scope, w.Stream, func(v *Stream) { v.Rewind = false })
+	case recordingClosed:
+		return s.change(ctx, "close recording", func(tx *sql.Tx) error { return choose(ctx, tx, now, w.Stream, []string{w.ID}, false, false) })
+	case recordingsClosed:
+		return s.Inventory().SetAllPublic(ctx, fromMs(w.At), w.Stream, false)
+	case streamRemoved:
+		return cmp.Or(s.reapplyPrivate(ctx, now, w), s.shutStream(ctx, now, w.Stream), s.closeUnknown(ctx, now, issuedBefore(w, w.Stream)))
+	case accountStopped:
+		_, err = s.UpdateAccount(ctx, now, w.Scope, func(a *Account) { a.Suspended = cmp.Or(a.Suspended, &now) })
+	case memberRemoved:
+		return s.Members().Remove(ctx, now, w.ID)
+	case webhookRemoved:
+		return s.Webhooks().Remove(ctx, w.ID)
+	case keysRevoked:
+		k, err := newKey(now)
+		if err != nil {
+			return err
+		}
+		return s.ReplaceSigningKeys(ctx, k)
+	}
+	return err
+}
+
+// reapplyPrivate makes a stream private again, as from the backup if that is known, and otherwise from the withdrawal.
+func (s *Store) reapplyPrivate(ctx context.Context, now time.Time, w apitypes.Withdrawal) error {
+	return s.change(ctx, "make stream private", func(tx *sql.Tx) error {
+		v, err := lockedStream(ctx, tx, w.Stream)
+		if err != nil || !v.Public && !v.Unconfirmed {
+			return err
+		}
+		_, err = tx.ExecContext(ctx, `UPDATE streams SET private_ms = CASE WHEN public = 0 THEN private_ms ELSE $1 END, public = 0, unconfirmed = 0,
+			public_ms = NULL WHERE id = $2`, w.At, v.ID)
+		if err != nil {
+			return err
+		}
+		anonymous := Closed{ID: tokenid.New(v.ID, UnknownAnonymous), Scope: v.Scope, Expires: fromMs(w.At).Add(rights.TicketLife)}
+		return cmp.Or(endAnonymousViewers(ctx, tx, now, v.ID), closeFollowers(ctx, tx, now, v.ID), addClosed(ctx, tx, anonymous), reviseStreams(ctx, tx, now))
+	})
+}
+
+// shutStream withdraws all keys and tokens of a stream.
+func (s *Store) shutStream(ctx context.Context, now time.Time, stream string) error {
+	return s.change(ctx, "shut stream", func(tx *sql.Tx) error {
+		for _, table := range []string{"stream_keys", "seats"} {
+			if _, err := tx.ExecContext(ctx, `DELETE FROM `+table+` WHERE stream = $1`, stream); err != nil {
+				return err
+			}
+		}
+		return closeTokens(ctx, tx, now, `stream = $2`, stream)
+	})
+}
+
+// Relays accept the tokens that were issued after the backup, although the store does not know them. These take the place of the
+// random text in the id of a [Closed] that stands for all such tokens of a stream.
+const (
+	UnknownTokens    = "*"
+	UnknownAnonymous = "*anonymous"
+)
+
+// issuedBefore stands for the tokens that a stream had at the time of a withdrawal. Those that are valid work again once renewed.
+func issuedBefore(w apitypes.Withdrawal, stream string) Closed {
+	at := fromMs(w.At)
+	return Closed{ID: tokenid.New(stream, UnknownTokens+strconv.FormatInt(w.At, 36)), Scope: w.Scope, Issued: at, Expires: at.Add(rights.MaxLife)}
+}
+
+func (s *Store) closeAllUnknown(ctx context.Context, now time.Time, w apitypes.Withdrawal) error {
+	streams, err := list(ctx, s.read, text, `SELECT id FROM streams WHERE scope = $1`, w.Scope)
+	if err != nil {
+		return explain("list streams", err)
+	}
+	all := make([]Closed, len(streams))
+	for i, id := range streams {
+		all[i] = issuedBefore(w, id)
+	}
+	return s.closeUnknown(ctx, now, all...)
+}
+
+// closeUnknown has relays refuse tokens that the store has no record of.
+func (s *Store) closeUnknown(ctx context.Context, now time.Time, all ...Closed) error {
+	return s.change(ctx, "close tokens", func(tx *sql.Tx) error {
+		for _, c := range all {
+			if err := addClosed(ctx, tx, c); err != nil {
+				return err
+			}
+		}
+		return bump(ctx, tx, scopeRevision, now)
+	})
+}
+
+func addClosed(ctx context.Context, tx *sql.Tx, c Closed) error {
+	_, err := tx.ExecContext(ctx, `INSERT INTO closed (id, scope, expires_ms, after_rev, issued_ms)
+		VALUES ($1, $2, $3, (SELECT value FROM revisions WHERE name = 'scope'), $4) ON CONFLICT (id) DO NOTHING`,
+		c.ID, c.Scope, toMs(c.Expires), timeOrNull(c.Issued))
+	return err
+}
