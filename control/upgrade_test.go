@@ -17,6 +17,7 @@ import (
 	"github.com/moqmesh/moqmesh/control/heartbeat"
 	"github.com/moqmesh/moqmesh/control/internal/store"
 	"github.com/moqmesh/moqmesh/internal/controlapi/apitypes"
+	"github.com/moqmesh/moqmesh/internal/replay"
 	"github.com/moqmesh/moqmesh/internal/test/golden"
 	"github.com/moqmesh/moqmesh/internal/test/testtool"
 	"github.com/moqmesh/moqmesh/token"
@@ -100,6 +101,9 @@ func testReleasedStore(t *testing.T, dir string) {
 			by := moveToNow(t, cfg.Store)
 			had.move(t, by)
 			i := start(t, cfg)
+			if name == "backup" { // its public streams wait for an archive to say that none has been closed since
+				(&fakeArchive{kept: apitypes.WithdrawalReport{Synced: time.Now().UnixMilli()}}).report(i)
+			}
 			i.answersAsFirst(had)
 			if had.Changes != nil {
 				i.checkKeysAndChanges(had)
@@ -226,6 +230,35 @@ func TestReleasedAnswers(t *testing.T) {
 			if diff := cmp.Diff(want, read[object](i.call("GET", path, testOperator, "").want(200)), golden.AddedFields); diff != "" {
 				t.Errorf("GET %s (-then +now):\n%s", path, diff)
 			}
+		}
+	})
+}
+
+// TestUpgradeOpensNothing opens the store of 0.5.0 while its tokens are valid.
+func TestUpgradeOpensNothing(t *testing.T) {
+	const dir = "internal/store/testdata/schema-35/"
+	had := golden.JSON[firstAnswers](t, dir+"expected.json")
+	synctest.Test(t, func(t *testing.T) {
+		time.Sleep(time.Until(had.At))
+		cfg := fleetSettings(t)
+		cfg.Store = write(t, "released.db", string(golden.Gunzip(t, dir+"control.db.gz")))
+		i := startStepped(t, cfg)
+		i.beatAll(1)
+		cam, private := had.Scopes["a"]+"/demo/cam", had.Scopes["a"]+"/demo/frei ü"
+		for _, jwt := range []string{had.Anna.Token, i.renewed(Descriptor{Token: had.Anna.Token}).Token} {
+			g := i.grant(jwt)
+			if !g.MaySubscribe(cam) || g.MayPublish(cam) || slices.ContainsFunc([]string{replay.Path(cam, "any"), private, cam + "/nested"}, g.MaySubscribe) {
+				t.Errorf("a viewer of %s has %+v", cam, i.claims(jwt))
+			}
+		}
+		if i.accepted(had.Closed.Token) {
+			t.Error("the token that was closed works again")
+		}
+		i.call("POST", "/v1/tokens/refresh", had.Closed.Token, "").want(410)
+		i.call("POST", "/v1/play/"+had.Streams["free"]+"/admit", "", "").want(404)
+		i.call("POST", "/v1/tokens/viewer", had.StreamKey, `{"stream":"`+had.Streams["free"]+`"}`).want(401)
+		if g := i.grant(i.issue("viewer", had.Keys["a"], had.Streams["free"], "").Token); !g.MaySubscribe(private) || g.MaySubscribe(replay.Path(private, "kept")) {
+			t.Error("want a new ticket to reach its stream, and not the show that had ended")
 		}
 	})
 }
