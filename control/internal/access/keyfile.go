@@ -1,27 +1,40 @@
 package access
 
 import (
+	"cmp"
 	"context"
 	"crypto/subtle"
 	"errors"
 	"fmt"
+	"io/fs"
 	"log/slog"
 	"strings"
+	"sync/atomic"
 
 	"github.com/moqmesh/moqmesh/internal/controlapi/apitypes"
 	"github.com/moqmesh/moqmesh/internal/source"
 	"github.com/moqmesh/moqmesh/internal/text"
 )
 
-// keyFile holds what a file of keys says, and watches it. It is empty without a file.
-type keyFile[T any] struct{ file *source.Source[[]T] }
+// keyFile holds what a file of keys says, and watches it. It is empty without a file. Only the valid lines of the newest content count:
+// a key that has been deleted opens nothing, even if it was the last, or another line has a mistake.
+type keyFile[T any] struct {
+	file  *source.Source[[]T]
+	valid atomic.Pointer[[]T]
+}
 
 // open reads the file for the first time; "" = there is none.
 func (k *keyFile[T]) open(ctx context.Context, name string, parse func([]byte) ([]T, error), log *slog.Logger) (err error) {
 	if name == "" {
 		return nil
 	}
-	k.file, err = source.New(source.Config[[]T]{Locations: []string{name}, Parse: source.One(parse), Log: log})
+	keep := func(doc []byte) ([]T, error) {
+		valid, err := parse(doc)
+		k.valid.Store(&valid)
+		return valid, err
+	}
+	lines := source.Lines{Refused: "key file has a mistake; only its valid keys work"}
+	k.file, err = source.New(source.Config[[]T]{Locations: []string{name}, Parse: source.One(keep), Log: log, Lines: lines})
 	if err != nil {
 		return err
 	}
@@ -46,10 +59,11 @@ func (k *keyFile[T]) Reload(ctx context.Context) error {
 }
 
 func (k *keyFile[T]) keys() []T {
-	if k.file == nil {
+	valid := k.valid.Load()
+	if valid == nil || errors.Is(k.file.Status().Err, fs.ErrNotExist) {
 		return nil
 	}
-	return k.file.Get()
+	return *valid
 }
 
 // AgentKeys holds the agents' keys.
@@ -60,21 +74,21 @@ func (k *AgentKeys) Open(ctx context.Context, name string, log *slog.Logger) err
 	return k.open(ctx, name, ParseKeys, log)
 }
 
-// ParseKeys reads a file of keys, one on each line, with # for comments. Errors do not contain keys.
+// ParseKeys reads a file of keys, one on each line, with # for comments. It returns the valid ones also with an error, which contains no key.
 func ParseKeys(doc []byte) ([]string, error) {
 	var keys []string
 	err := eachKey(doc, func(n int, line string) error {
-		keys = append(keys, line)
-		return longEnough(n, line)
+		err := longEnough(n, line)
+		if err == nil {
+			keys = append(keys, line)
+		}
+		return err
 	})
-	if err != nil {
-		return nil, err
-	}
-	return keys, nil
+	return keys, err
 }
 
-// eachKey calls do with each line that holds a key, and its number. A file without any is an error.
-func eachKey(doc []byte, do func(n int, line string) error) error {
+// eachKey calls do with each line that holds a key, and its number, and returns the first error. A file without any is one.
+func eachKey(doc []byte, do func(n int, line string) error) (first error) {
 	n, found := 0, false
 	for line := range strings.Lines(string(doc)) {
 		n++
@@ -83,14 +97,12 @@ func eachKey(doc []byte, do func(n int, line string) error) error {
 			continue
 		}
 		found = true
-		if err := do(n, line); err != nil {
-			return err
-		}
+		first = cmp.Or(first, do(n, line))
 	}
 	if !found {
 		return errors.New("no key in the file")
 	}
-	return nil
+	return first
 }
 
 func longEnough(n int, key string) error {

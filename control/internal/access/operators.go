@@ -66,7 +66,7 @@ func parseOperators(doc []byte) ([]Operator, error) {
 	return all, err
 }
 
-// Refused says why the newest file is not in use; "" = it is.
+// Refused says what is wrong with the newest file; "" = nothing is.
 func (o *Operators) Refused() string {
 	if o.file != nil {
 		if err := o.file.Status().Err; err != nil {

@@ -1,6 +1,10 @@
 package access
 
 import (
+	"cmp"
+	"log/slog"
+	"os"
+	"path/filepath"
 	"strings"
 	"testing"
 )
@@ -30,6 +34,28 @@ func TestParseOperators(t *testing.T) {
 		}
 		if !strings.Contains(got, tc.want) || strings.Contains(got, "0123456789") {
 			t.Errorf("%s: %s, want %s", tc.doc, got, tc.want)
+		}
+	}
+}
+
+func TestDeletedKeyOpensNothing(t *testing.T) {
+	const anna, bert = "ok_0123456789abcdef", "ok_fedcba9876543210"
+	for doc, bertStays := range map[string]bool{"": false, "# nobody": false, "ok_typo\n" + bert + " bert read": true, "no file": false} {
+		name := filepath.Join(t.TempDir(), "operator.key")
+		var operators Operators
+		if err := cmp.Or(os.WriteFile(name, []byte(anna+"\n"+bert), 0o600), operators.Open(t.Context(), name, slog.New(slog.DiscardHandler))); err != nil {
+			t.Fatal(err)
+		}
+		err := os.WriteFile(name, []byte(doc), 0o600)
+		if doc == "no file" {
+			err = os.Remove(name)
+		}
+		if err != nil || operators.Reload(t.Context()) == nil || operators.Refused() == "" {
+			t.Fatalf("%q: %v, or the mistake is not reported", doc, err)
+		}
+		_, hasAnna := operators.Find(anna)
+		if _, hasBert := operators.Find(bert); hasAnna || hasBert != bertStays {
+			t.Errorf("%q: the deleted key works: %t; the other: %t", doc, hasAnna, hasBert)
 		}
 	}
 }
