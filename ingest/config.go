@@ -3,6 +3,7 @@ package ingest
 import (
 	"errors"
 	"net"
+	"net/netip"
 	"net/url"
 	"slices"
 	"strconv"
@@ -154,6 +155,10 @@ func (c Config) Validate() (found config.Problems) {
 	found.Add("hls.target", hlsindex.CheckTarget(c.HLS.Target))
 	found.Add("hls.part", hlsindex.CheckPart(c.HLS.Part))
 	found.Add("msf_version", media.CheckMSFVersion(c.MSFVersion))
+	_, token, _ := streamID(c.SRTStreamID)
+	srt, _ := netip.ParseAddrPort(c.SRT)
+	found.AddIf(c.SRTStreamID != "" && (token != "" || strings.Contains(c.SRTStreamID, "sk_")) && c.SRTPassphrase == "" && !srt.Addr().IsLoopback(),
+		"srt_passphrase", "missing: without it, anybody can publish with the credential in srt_stream_id")
 	n := len(c.SRTPassphrase)
 	found.AddIf(n > 0 && (n < 10 || n > 80), "srt_passphrase", "want 10 to 80 characters")
 	return found
