@@ -5,6 +5,7 @@ import (
 	"errors"
 	"io"
 	"net"
+	"net/http"
 	"os"
 	"slices"
 	"strings"
@@ -148,4 +149,17 @@ func TestSRTBufferLimit(t *testing.T) {
 			t.Errorf("%v, want %v", err, errSRTBuffer)
 		}
 	})
+}
+
+// The grant reaches below the name, so the relay takes the session, and would drop its announcement.
+func TestNameThatOnlyBeginsTheGrant(t *testing.T) {
+	s, err := New(t.Context(), Config{Connect: startRelayWith(t.Context(), t, "--auth-public cam/*"), TLS: TLS{Insecure: true}}, new(testlog.Log).Logger())
+	if err != nil {
+		t.Fatal(err)
+	}
+	defer s.endAll()
+	_, err = s.open(t.Context(), "cam", "", 0, host(1), func() {})
+	if status, _ := refusal(err); status != http.StatusForbidden {
+		t.Errorf("%v, want a refusal of the name", err)
+	}
 }

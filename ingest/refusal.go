@@ -3,6 +3,7 @@ package ingest
 import (
 	"errors"
 	"net/http"
+	"slices"
 
 	srt "github.com/datarhei/gosrt"
 
@@ -33,6 +34,9 @@ var refusals = []struct {
 	{errRelay, http.StatusGatewayTimeout}, {errAPI, http.StatusBadGateway}, {errSending, http.StatusConflict},
 }
 
+// notGranted are the reasons of a relay for which a valid token does not cover a broadcast.
+var notGranted = []string{"role-not-granted", "path-not-covered", "path-not-granted"}
+
 // refusal is the answer for an encoder.
 func refusal(err error) (status int, text string) {
 	if forbidden, ok := errors.AsType[forbiddenError](err); ok {
@@ -46,7 +50,7 @@ func refusal(err error) (status int, text string) {
 			return known.status, known.Error()
 		}
 	}
-	if closed, ok := errors.AsType[*session.CloseError](err); ok && (closed.Reason == "role-not-granted" || closed.Reason == "path-not-covered") {
+	if closed, ok := errors.AsType[*session.CloseError](err); ok && slices.Contains(notGranted, closed.Reason) {
 		return http.StatusForbidden, "the token does not allow publishing this broadcast"
 	}
 	if client.Refused(err) { // over HTTP a relay gives no reason

@@ -97,7 +97,7 @@ func (u *uplink) connect(ctx context.Context, p place) error {
 		addresses = append(addresses, address)
 	}
 	l := new(link)
-	cfg := client.Config{Origin: u.origin, Role: lite.RolePublisher, Log: u.log, Counters: &l.counters}
+	cfg := client.Config{Origin: u.origin, Role: lite.RolePublisher, Log: u.log, Counters: &l.counters, RequiredPath: new("")}
 	cfg.Dial.TLS, cfg.ExpireCache = p.trust, true
 	announced := make(chan struct{}, 1)
 	cfg.OnAnnounce = func() {

@@ -110,9 +110,10 @@ type Config struct {
 	RetryRefused bool
 	// ExpireCache makes [Relays.Run] drop the groups in the cache of Origin that nobody reads any more.
 	ExpireCache bool
+	// RequiredPath is that of [session.Config].
+	RequiredPath *string
 
-	tokens       *tokenKeeper // for Renew; shared by all sessions of a client
-	requiredPath *string      // that of session.Config
+	tokens *tokenKeeper // for Renew; shared by all sessions of a client
 }
 
 func (c Config) withDefaults() Config {
@@ -194,7 +195,7 @@ func dialWith(ctx context.Context, url, token string, cfg Config) (*Client, erro
 		Tracks: cfg.Origin.IsRelay(), Ranges: cfg.Origin.IsRelay(),
 		AssignedID: cfg.ServerID, LinkCost: cfg.LinkCost, Capacity: cfg.Capacity, Upstream: cfg.Upstream,
 		Limits: cfg.Limits, Counters: cfg.Counters, Log: cfg.Log, OnGoaway: cfg.OnGoaway, OnPayload: cfg.OnPayload, OnSent: cfg.OnSent,
-		RequiredPath: cfg.requiredPath,
+		RequiredPath: cfg.RequiredPath,
 		IsLink:       func() bool { return cfg.Link },
 		OnAnnounce: func() {
 			c.announced.Store(true)

@@ -33,7 +33,7 @@ func Publish(ctx context.Context, url, name string, opts *Options) (*Publisher, 
 	if opts == nil {
 		opts = new(Options)
 	}
-	ctx, u, err := stayConnected(ctx, url, Config{Role: lite.RolePublisher, requiredPath: &name}, opts)
+	ctx, u, err := stayConnected(ctx, url, Config{Role: lite.RolePublisher, RequiredPath: &name}, opts)
 	if err != nil {
 		return nil, err
 	}

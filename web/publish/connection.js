@@ -31,7 +31,7 @@ export async function connect(url, access, broadcast, signal) {
   setPath(transport, withToken(url, access.token));
   const accepted = broadcast.asked(transport);
   const session = new Session(transport, { publish: broadcast });
-  session.setup().catch(() => {}); // closed says why
+  session.setup({ strict: true }).catch(() => {}); // closed says why
   const close = () => session.close(), closed = session.closed.catch(() => null);
   if (signal.aborted) close();
   signal.addEventListener("abort", close);
