@@ -126,6 +126,7 @@ func (c Config) Validate() config.Problems {
 	found.AddIf(c.ServerTLS().Enabled() && c.Listen == "", "listen", "missing: tls.cert and tls.acme belong to it")
 	found.AddIf(c.Listen != "" && c.Auth.Empty(), "auth.key", "missing: listen needs auth.key, auth.key_dir, auth.scope_file or auth.public")
 	found.AddIf(c.Member.Enabled() && c.Listen != "" && c.Auth.ScopeFile == "", "auth.scope_file", "missing: a member keeps the keys of the control API there")
+	found.AddIf(c.Auth.ScopeFile != "" && c.API.URL == "", "api.url", "missing: only the API knows which stream of auth.scope_file owns a recording")
 	found.AddIf(len(c.Member.URLs) > 0 && c.Listen == "", "listen", "missing: member.urls lead to it")
 	found = append(found, c.Member.Validate(memberconf.API(c.API))...)
 	found = append(found, c.S3.validate()...)

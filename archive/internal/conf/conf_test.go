@@ -37,6 +37,7 @@ func TestProblemsNameTheKeyAndNoSecret(t *testing.T) {
 		"--s3-url https://a/b --s3-role --s3-twins https://k:SECRET@a/c":   "--s3-twins",
 		"--s3-url https://a/b --s3-role --s3-twins https://a/b/two":        "needs a dot",
 		"--api-url https://api.example/":                                   "api.key_file",
+		"--auth-scope-file scope.json":                                     "api.url",
 		"--listen :8891":                                                   "auth.key",
 		"--connect relay.example?jwt=SECRET --connect-tls-fingerprint 123": "--connect-tls-fingerprint",
 	} {

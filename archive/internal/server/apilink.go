@@ -54,9 +54,6 @@ func (s *Server) apply(state apitypes.ServiceState) {
 // awaitAPI returns after the first exchange with the control API, or startWait.
 func (s *Server) awaitAPI() {
 	if s.api == nil {
-		if s.settings.Load().Auth.ScopeFile != "" {
-			s.log.Warn("recordings are not tied to their streams: those of nested and deleted streams can be open to others", "cure", "set api.url")
-		}
 		return
 	}
 	select {
