@@ -1,9 +1,11 @@
 package archivecmd
 
 import (
+	"cmp"
 	"io"
 	"net/http"
 	"net/http/httptest"
+	"os"
 	"strings"
 	"testing"
 
@@ -57,6 +59,26 @@ func TestBelowAPathOfAProxy(t *testing.T) {
 		cli.Dispatch(t.Context(), "moqmesh", []cli.Command{Recordings, Clip}, words, cli.Streams{Out: &out, Err: &out})
 		if !strings.Contains(out.String(), want) {
 			t.Errorf("%s: %q, want %q", args, &out, want)
+		}
+	}
+}
+
+func TestLaterPartsReplaceNoFile(t *testing.T) {
+	server := httptest.NewServer(http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
+		w.Header().Set(apitypes.ArchiveHeader, "1")
+		w.Header().Set("Link", `<?from=9>; rel="next"`)
+		io.WriteString(w, "from "+r.URL.Query().Get("from"))
+	}))
+	defer server.Close()
+	t.Chdir(t.TempDir())
+	c := newClip()
+	err := cmp.Or(os.WriteFile("show-2.mp4", []byte("another show"), 0o600), c.Parse([]string{server.URL, "--name", "cam", "--from", "1", "-o", "show.mp4"}))
+	if err = cmp.Or(err, c.Run(t.Context(), cli.Streams{Out: io.Discard, Err: io.Discard})); err != nil {
+		t.Fatal(err)
+	}
+	for name, want := range map[string]string{"show.mp4": "from 1", "show-2.mp4": "another show", "show-3.mp4": "from 9"} {
+		if got, _ := os.ReadFile(name); string(got) != want {
+			t.Errorf("%s has %q, want %q", name, got, want)
 		}
 	}
 }

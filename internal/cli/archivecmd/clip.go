@@ -7,6 +7,7 @@ import (
 	"io"
 	"net/http"
 	"net/url"
+	"os"
 	"path/filepath"
 	"strings"
 
@@ -81,7 +82,7 @@ func (c *clip) Run(ctx context.Context, std cli.Streams) error {
 			if name == "-" {
 				return errors.New("the span continues in another format or timeline, which needs another file: give --output a name")
 			}
-			name = fmt.Sprintf("%s-%d%s", strings.TrimSuffix(name, filepath.Ext(name)), part, filepath.Ext(name))
+			name, part = freePartName(name, part)
 		}
 		var err error
 		if next, err = c.save(ctx, next, name, std); err != nil {
@@ -89,6 +90,16 @@ func (c *clip) Run(ctx context.Context, std cli.Streams) error {
 		}
 	}
 	return nil
+}
+
+// freePartName returns the first name from a number on that no file has. Only the file that the user has named may be replaced.
+func freePartName(first string, number int) (string, int) {
+	for ; ; number++ {
+		name := fmt.Sprintf("%s-%d%s", strings.TrimSuffix(first, filepath.Ext(first)), number, filepath.Ext(first))
+		if _, err := os.Lstat(name); err != nil {
+			return name, number
+		}
+	}
 }
 
 // save downloads a clip, and returns the address of the next part; nil = there is none.
