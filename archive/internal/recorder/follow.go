@@ -77,6 +77,10 @@ func (f *follower) follow(ctx context.Context) {
 		case errors.Is(err, errBeaten):
 			f.endRuns(ctx, nil)
 			continue
+		case errors.Is(err, errUnwritable):
+			f.warn("recording left to a twin", "", err)
+			f.endRuns(ctx, nil)
+			retry = time.After(standAside)
 		case errors.Is(err, errNoRoom):
 			f.giveWay(ctx)
 			retry = time.After(maxRetry)

@@ -26,10 +26,17 @@ const (
 	quietAfter = 5 * time.Second
 	// duplicateWait is how long a twin has to delete a duplicate whose span has closed ours.
 	duplicateWait = 45 * time.Second
+	// unwritableAfter is how long an archive that cannot write keeps a broadcast. With takeoverWait, it is less than publishers keep.
+	unwritableAfter = 7 * time.Second
+	// standAside is how long it then leaves the broadcast to its twins.
+	standAside = takeoverWait + 4*juniorWait
 )
 
 // errBeaten ends a recording because a twin has the better claim.
 var errBeaten = errors.New("a twin records the broadcast")
+
+// errUnwritable ends a recording so that a twin can take it.
+var errUnwritable = errors.New("this archive cannot write, and a twin may")
 
 // wait returns how long no twin must have recorded a broadcast before this archive does. interrupted says that a twin's run of it
 // has not ended. informed says that the twins' runs could be read. Otherwise this archive may just be returning to the network.
@@ -139,13 +146,14 @@ func (f *follower) rest() {
 type turn struct {
 	began      time.Time
 	defended   time.Time // when the claim was last brought up to date
+	written    time.Time // when the store was last found writable
 	quiet      bool
 	superseded time.Time // since when a twin's closed span follows the run's; zero = none does
 }
 
-func newTurn(now time.Time) turn { return turn{began: now, defended: now} }
+func newTurn(now time.Time) turn { return turn{began: now, defended: now, written: now} }
 
-// defend brings the claim up to date once a second, and returns errBeaten if the recording has to give way.
+// defend brings the claim up to date once a second, and returns errBeaten or errUnwritable if the recording has to give way.
 func (r *recording) defend(ctx context.Context, now time.Time) error {
 	if r.claims == nil {
 		return nil
@@ -161,6 +169,11 @@ func (r *recording) defend(ctx context.Context, now time.Time) error {
 	r.turn.quiet, r.turn.defended = isQuiet, now
 	if twin := r.claims.beatenBy(r.name); twin != "" && !r.doubts(twin, now) {
 		return errBeaten
+	}
+	if !r.cfg.Store.Unwritable(now) {
+		r.turn.written = now
+	} else if about, _ := r.claims.about(r.name); about.company && now.Sub(r.turn.written) >= unwritableAfter {
+		return errUnwritable
 	}
 	r.reenter(ctx, now)
 	return nil

@@ -25,8 +25,13 @@ const (
 
 // asService describes the archive to its link with the control API.
 func (s *Server) asService(cfg conf.Config) apilink.Service {
-	var disk diskWatch
-	ready := func() error { return cmp.Or(s.ready(), disk.check(time.Now(), s.store.Counters.WriteErrors.Load())) }
+	ready := func() error {
+		err := s.ready()
+		if err == nil && s.store.Unwritable(time.Now()) { // which /ready ignores, since recordings can still be read
+			return errors.New("it cannot write to its folder")
+		}
+		return err
+	}
 	return apilink.Service{
 		Kind: apitypes.ArchiveService, API: memberconf.API(cfg.API), ScopeFile: cfg.Auth.ScopeFile, SessionLog: cfg.SessionLog.File,
 		Ready: ready, Conditions: s.newHealthCheck().report, Sent: s.gate.Sent, Log: s.log,
@@ -63,26 +68,6 @@ func (s *Server) awaitAPI() {
 }
 
 func (s *Server) ready() error { return cmp.Or(s.link.Ready(), s.gate.Ready()) }
-
-// writeErrorMemory is how long a failed write makes a member unready. One failure alone is over before the API raises an alert.
-const writeErrorMemory = 6 * time.Second
-
-// diskWatch tells the control API of a full or broken disk. /ready ignores that, since recordings can still be read.
-type diskWatch struct {
-	errors uint64
-	failed time.Time
-}
-
-// check takes the number of failed writes so far.
-func (w *diskWatch) check(now time.Time, writeErrors uint64) error {
-	if writeErrors != w.errors {
-		w.errors, w.failed = writeErrors, now
-	}
-	if now.Sub(w.failed) < writeErrorMemory {
-		return errors.New("it cannot write to its folder")
-	}
-	return nil
-}
 
 // meterRestream bills a restream to the stream that has the broadcast's name.
 func (s *Server) meterRestream(broadcast string) (sent func(bytes int), end func()) {

@@ -91,6 +91,19 @@ func TestTwinContinuesAPublisherThatStays(t *testing.T) {
 	})
 }
 
+func TestTwinTakesOverFromAFullDisk(t *testing.T) {
+	twinTest(t, func(w *twins) {
+		a := w.air("cam", "a", w.one, w.two)
+		time.Sleep(20*time.Second + moment)
+		w.one.cfg.Retention.MinFree.Percent = 99
+		check(w.t, w.one.Reload(w.one.cfg))
+		time.Sleep(time.Minute)
+		a.finish()
+		w.two.expectRuns("a@1", "a@2")
+		w.expectAired("a 0-21, a 22-81", a)
+	})
+}
+
 // The broadcast ends just as the twin takes over, so that its run gets no media. Playlists end only if the last span says so.
 func TestTwinEndsATimelineThatItAddsNothingTo(t *testing.T) {
 	twinTest(t, func(w *twins) {

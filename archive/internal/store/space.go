@@ -1,6 +1,9 @@
 package store
 
-import "errors"
+import (
+	"errors"
+	"time"
+)
 
 // ErrDiskFull refuses a frame while the disk has less free space than [Policy.MinFree], and nothing may be deleted to make room.
 var ErrDiskFull = errors.New("the disk is full")
@@ -21,3 +24,12 @@ func (s *Store) CheckSpace() {
 
 // Stopped reports whether frames are refused with [ErrDiskFull].
 func (s *Store) Stopped() bool { return s.stopped.Load() }
+
+// writeErrorMemory is how long a failed write counts. One failure alone is over before the API raises an alert, or a twin takes over.
+const writeErrorMemory = 6 * time.Second
+
+// Unwritable reports whether recording has stopped, or a write has just failed.
+func (s *Store) Unwritable(now time.Time) bool {
+	failed := s.writeFailedAt.Load()
+	return s.Stopped() || failed != nil && now.Sub(*failed) < writeErrorMemory
+}

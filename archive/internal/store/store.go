@@ -75,24 +75,25 @@ type Counters struct {
 type Store struct {
 	Counters Counters
 
-	files     files
-	lock      *os.File
-	log       *slog.Logger
-	clock     func() time.Time
-	space     func() (free, total int64, err error)
-	boot      int // higher than that of any page from an earlier process
-	retainer  retainer
-	stopped   atomic.Bool // see CheckSpace
-	skipped   []Fault     // the folders that load could not read
-	indexes   *indexCache
-	uploads   uploadQueue
-	repeats   throttle.Lines
-	layout    semaphore        // held while runs and tracks are created, reopened or removed
-	newTracks *quota.Semaphore // taken before layout, so that accounts take turns: each new track waits for the disk
-	id        string
-	idUnsaved bool
-	lease     *lease // nil = there is no bucket
-	duec      chan struct{}
+	files         files
+	lock          *os.File
+	log           *slog.Logger
+	clock         func() time.Time
+	space         func() (free, total int64, err error)
+	boot          int // higher than that of any page from an earlier process
+	retainer      retainer
+	stopped       atomic.Bool               // see CheckSpace
+	writeFailedAt atomic.Pointer[time.Time] // the last time
+	skipped       []Fault                   // the folders that load could not read
+	indexes       *indexCache
+	uploads       uploadQueue
+	repeats       throttle.Lines
+	layout        semaphore        // held while runs and tracks are created, reopened or removed
+	newTracks     *quota.Semaphore // taken before layout, so that accounts take turns: each new track waits for the disk
+	id            string
+	idUnsaved     bool
+	lease         *lease // nil = there is no bucket
+	duec          chan struct{}
 
 	tag         string
 	twins       []*twin
@@ -375,6 +376,7 @@ func (s *Store) writeFailed(err error) error {
 	if err == nil {
 		return nil
 	}
+	s.writeFailedAt.Store(new(time.Now()))
 	return s.failed(&s.Counters.WriteErrors, "archive cannot write", err)
 }
 
