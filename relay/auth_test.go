@@ -15,6 +15,7 @@ import (
 	"github.com/moqmesh/moqmesh/moq/session"
 	"github.com/moqmesh/moqmesh/moq/transport/websocket"
 	"github.com/moqmesh/moqmesh/moq/wire/lite"
+	"github.com/moqmesh/moqmesh/moq/wire/protocol"
 	"github.com/moqmesh/moqmesh/relay/conf"
 	"github.com/moqmesh/moqmesh/token"
 )
@@ -299,5 +300,29 @@ func TestTokensAreNeverLogged(t *testing.T) {
 	}
 	if strings.Contains(log, "jwt=") {
 		t.Error("a query is in the log")
+	}
+}
+
+// The publisher has a broadcast below its own, which the relay knows nothing of unless the token covers it.
+func TestPublisherServesOnlyWhatItMayPublish(t *testing.T) {
+	t.Parallel()
+	k, file := signer(t, "one")
+	n := start(t, func(c *conf.Relay) { c.Auth = conf.Auth{Key: file, PublicSubscribe: []string{"**"}} })
+	for _, version := range []string{"moq-lite-06", "moq-transport-18"} {
+		versions, err := protocol.ParseVersions([]string{version})
+		if err != nil {
+			t.Fatal(err)
+		}
+		p := dial(t, n.url("moqt", "/"+version)+signed(t, k, time.Time{}, version, "cam"), func(c *client.Config) { c.Versions = versions })
+		p.publish(t, "cam", "video")
+		write(t, p.publish(t, "cam/hd", "video"), 0, "frame")
+		s, err := dial(t, n.url("moqt", "/"+version)).await(t, "cam").Subscribe(moq.TrackKey{Suffix: "hd", Name: "video"}, moq.SubscribeOptions{MaxAge: time.Minute}, nil)
+		if err == nil {
+			_, _, err = readGroup(bounded(t), s)
+			s.Close()
+		}
+		if !errors.Is(err, moq.ErrNotFound) {
+			t.Errorf("%s: a viewer of cam/hd gets %v, want %v", version, err, moq.ErrNotFound)
+		}
 	}
 }

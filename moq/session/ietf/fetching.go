@@ -57,6 +57,9 @@ func (u *upstream) Fetch(key moq.TrackKey, g *moq.GroupWriter, _ uint64, priorit
 
 // fetch reads a group into g, up to an object if last is set.
 func (u *upstream) fetch(ctx context.Context, key moq.TrackKey, g *moq.GroupWriter, last moq.Limit, priority uint8) error {
+	if u.barred(key) {
+		return moq.ErrNotFound
+	}
 	path, _ := u.track(key).Namespace.Path()
 	done, err := u.s.peer.BeginFetch(ctx, path)
 	if err != nil {

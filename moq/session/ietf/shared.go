@@ -109,11 +109,9 @@ func (u *upstream) Below(suffix string) moq.Source {
 	return &upstream{s: u.s, path: wire.JoinPath(u.path, suffix), below: true}
 }
 
-// barred reports whether a track is in a namespace that others may publish, and to which the peer has no right. A
-// request with a suffix can come from a relay that already knows such publishers, and merges the answer with theirs.
+// barred reports whether a track is below what the peer has announced, at a path that it may not publish.
 func (u *upstream) barred(key moq.TrackKey) bool {
-	below := u.below || key.Suffix != "" && u.s.shares()
-	return below && !u.s.peer.Access.Publish(wire.JoinPath(u.path, key.Suffix))
+	return (u.below || key.Suffix != "") && !u.s.peer.Access.Publish(wire.JoinPath(u.path, key.Suffix))
 }
 
 // lastSerial is that of the newest publication in this process.

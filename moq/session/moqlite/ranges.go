@@ -96,7 +96,7 @@ func (u *upstream) Window() *fetchrange.Window { return &u.s.peer.Ranges }
 // FetchRange implements [fetchrange.Source].
 func (u *upstream) FetchRange(ctx context.Context, key moq.TrackKey, r fetchrange.Request, to fetchrange.Sink) error {
 	s := u.s
-	if u.barred() {
+	if u.barred(key) {
 		return moq.ErrNotFound
 	}
 	if !s.carriesObjects() || !s.peer.Config.Ranges || !s.peerExtensions.ranges {

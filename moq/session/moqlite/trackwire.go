@@ -51,8 +51,10 @@ func (u *upstream) Below(suffix string) moq.Source {
 	return &upstream{s: u.s, path: wire.JoinPath(u.path, suffix), below: true}
 }
 
-// barred reports whether u stands for a namespace of other publishers, to which the peer has no right.
-func (u *upstream) barred() bool { return u.below && !u.s.peer.Access.Publish(u.path) }
+// barred reports whether a track is below what the peer has announced, at a path that it may not publish.
+func (u *upstream) barred(key moq.TrackKey) bool {
+	return (u.below || key.Suffix != "") && !u.s.peer.Access.Publish(u.broadcast(key))
+}
 
 // refusalDialect encodes refusals. Draft 18 has a number for every status.
 var refusalDialect = moqt.Dialect{Version: moqt.Draft18}

@@ -105,7 +105,7 @@ func (s *Session) request(ctx context.Context, kind lite.BidiStream, class core.
 // run serves a track until it ends. It subscribes without waiting for the track's info, which would
 // cost a round trip to the publisher.
 func (u *upstream) run(ctx context.Context, w *moq.TrackWriter) (err error) {
-	if u.barred() {
+	if u.barred(w.Key()) {
 		return moq.ErrNotFound
 	}
 	asking, giveUp := context.WithCancelCause(ctx)
@@ -266,6 +266,9 @@ func (u *upstream) broadcast(key moq.TrackKey) string {
 
 // fetch reads a group into g: its frames from one on, or its objects, up to last if that is set.
 func (u *upstream) fetch(ctx context.Context, key moq.TrackKey, g *moq.GroupWriter, frame uint64, last moq.Limit, priority uint8) error {
+	if u.barred(key) {
+		return moq.ErrNotFound
+	}
 	done, err := u.s.peer.BeginFetch(ctx, u.broadcast(key))
 	if err != nil {
 		return err
