@@ -12,6 +12,7 @@ import (
 	"github.com/moqmesh/moqmesh/internal/certs"
 	"github.com/moqmesh/moqmesh/internal/controlapi"
 	"github.com/moqmesh/moqmesh/internal/fleet"
+	"github.com/moqmesh/moqmesh/internal/pgurl"
 	"github.com/moqmesh/moqmesh/internal/timing"
 	"github.com/moqmesh/moqmesh/internal/up/shared"
 	"github.com/moqmesh/moqmesh/internal/up/state"
@@ -109,7 +110,7 @@ func (p *layout) checkReadyForTwin() error {
 		return errors.New("servers share a DNS name, and this one has none: give it one with 'moqmesh up --reload NAME'")
 	case p.archivePrefix() == "":
 		return errors.New("servers share their recordings in a bucket: put this one's there first, with 'moqmesh move'")
-	case shared.OnThisMachine(url):
+	case pgurl.OnThisMachine(url):
 		return errors.New("the settings reach PostgreSQL on this machine, where another server cannot, and it would be lost with this one: name a host that both reach")
 	case p.OwnName == "":
 		return fmt.Errorf("each server needs a name of its own besides %s: add one to DNS, and run 'moqmesh up --reload --own-name NAME'", p.Name)

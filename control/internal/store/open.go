@@ -14,6 +14,7 @@ import (
 
 	"github.com/jackc/pgx/v5"
 	"github.com/jackc/pgx/v5/stdlib"
+	"github.com/moqmesh/moqmesh/internal/pgurl"
 	"modernc.org/sqlite"
 )
 
@@ -113,19 +114,10 @@ func IsPostgres(at string) bool {
 }
 
 func openPostgres(at string) (*Store, error) {
-	u, err := url.Parse(at)
+	cfg, err := pgurl.Parse(at)
 	if err != nil {
-		return nil, errors.New("open store: not a PostgreSQL URL")
+		return nil, fmt.Errorf("open store: %w", err)
 	}
-	if q := u.Query(); !q.Has("connect_timeout") {
-		q.Set("connect_timeout", "5")
-		u.RawQuery = q.Encode()
-	}
-	cfg, err := pgx.ParseConfig(u.String())
-	if err != nil { // err may contain the URL
-		return nil, errors.New("open store: a PostgreSQL URL with a wrong host, port or option")
-	}
-	cfg.RuntimeParams["client_encoding"] = "UTF8" // pgx needs it, and the default is the database's encoding
 	cfg.DialFunc = (&net.Dialer{KeepAliveConfig: net.KeepAliveConfig{Enable: true, Idle: keepAliveAfter, Interval: keepAliveAfter / 5, Count: 5}}).DialContext
 	cfg.OnPgError = noteRefusedWrites(cfg.OnPgError)
 	db := stdlib.OpenDB(*cfg, stdlib.OptionAfterConnect(prepare), stdlib.OptionResetSession(retireReadOnly))

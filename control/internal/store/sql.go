@@ -10,6 +10,7 @@ import (
 	"time"
 
 	"github.com/jackc/pgx/v5/pgconn"
+	"github.com/moqmesh/moqmesh/internal/pgurl"
 	"modernc.org/sqlite"
 	sqlite3 "modernc.org/sqlite/lib"
 )
@@ -146,7 +147,7 @@ func explain(what string, err error) error {
 	if why := refused(err); why != nil {
 		err = fmt.Errorf("%w: %w", why, err)
 	}
-	return fmt.Errorf("%s: %w", what, err)
+	return fmt.Errorf("%s: %w", what, pgurl.Explain(err))
 }
 
 // refused returns why the database could not write; nil = it is another error.

@@ -10,15 +10,13 @@ import (
 	"database/sql"
 	"errors"
 	"io/fs"
-	"net/netip"
-	"strings"
 	"time"
 
-	"github.com/jackc/pgx/v5"
 	"github.com/jackc/pgx/v5/pgconn"
 	"github.com/jackc/pgx/v5/stdlib"
 
 	"github.com/moqmesh/moqmesh/internal/fsutil"
+	"github.com/moqmesh/moqmesh/internal/pgurl"
 )
 
 const (
@@ -43,11 +41,10 @@ type Store struct{ db *sql.DB }
 
 // Open prepares the connections to a postgres:// URL, and makes none yet. Its error does not contain the URL.
 func Open(url string) (*Store, error) {
-	cfg, err := pgx.ParseConfig(url)
+	cfg, err := pgurl.Parse(url)
 	if err != nil {
-		return nil, errors.New("the PostgreSQL URL has a wrong host, port or option")
+		return nil, err
 	}
-	cfg.RuntimeParams["client_encoding"] = "UTF8" // pgx needs it, and the default is the database's encoding
 	keepsConnection := cfg.OnPgError
 	cfg.OnPgError = func(conn *pgconn.PgConn, err *pgconn.PgError) bool { // after a failover, only a new one leads to the primary
 		return err.Code != readOnly && keepsConnection(conn, err)
@@ -56,16 +53,6 @@ func Open(url string) (*Store, error) {
 	db.SetConnMaxLifetime(maxConnectionAge)
 	db.SetMaxOpenConns(maxConnections)
 	return &Store{db}, nil
-}
-
-// OnThisMachine reports whether a postgres:// URL names a Unix socket or a loopback address.
-func OnThisMachine(url string) bool {
-	cfg, err := pgx.ParseConfig(url)
-	if err != nil {
-		return false
-	}
-	addr, _ := netip.ParseAddr(cfg.Host)
-	return strings.HasPrefix(cfg.Host, "/") || strings.EqualFold(cfg.Host, "localhost") || addr.IsLoopback()
 }
 
 // InDatabase reports whether an error is the failure of a statement, which may name the database and its user.
@@ -104,7 +91,7 @@ func (s *Store) call(ctx context.Context, statement func(context.Context) error)
 		}
 	}
 	if err != nil {
-		return callError{err}
+		return callError{pgurl.Explain(err)}
 	}
 	return nil
 }
