@@ -100,8 +100,9 @@ func (s recordingAPI) issueClip(ctx context.Context, source clipSource, body *cl
 		return nil, err
 	}
 	life := rights.NewLifetime(now(), cmp.Or(time.Duration(asked.TTL)*time.Second, clipLife), time.Time{})
-	t := store.Token{ID: clipTokenID(source.stream, callerOf(ctx), asked.OffAir), Scope: source.scope, Stream: source.stream, Issued: life.Issued, Expires: life.Expires}
-	t.Issuer = callerOf(ctx).keyID
+	t := store.Token{Scope: source.scope, Stream: source.stream, Issued: life.Issued, Expires: life.Expires}
+	deleted := s.docs.Snapshot().IsDeleted(source.scope)
+	t.ID, t.Issuer = clipTokenID(source.stream, callerOf(ctx), asked.OffAir, deleted), callerOf(ctx).keyID
 	if source.growing && (!span.To.Set || span.To.Date.After(t.Issued) || span.To.Offset > source.length) {
 		t.Shows = store.Follows
 	} else if !span.To.Set || span.To.FromEnd || span.From.FromEnd {
@@ -134,7 +135,8 @@ func (s recordingAPI) issueClip(ctx context.Context, source clipSource, body *cl
 	}
 	address += "?" + query.Encode()
 	out := apitypes.Clip{URL: address, Download: address + "&download=1", Files: address + "&list=1", TokenID: t.ID, ExpiresAt: t.Expires.Unix()}
-	if span == (position.Range{}) && !asked.OffAir { // a playlist cannot be held to a range, and has only what was on the air
+	// A playlist cannot be held to a range, has only what was on the air, and needs a replay, which no deleted account has.
+	if span == (position.Range{}) && !asked.OffAir && !deleted {
 		out.HLS = directory.HLS(replay.Prefix(source.broadcast)+"/"+playlist, jwt)
 	}
 	if err := promise(ctx, &oneClip{out}); err != nil {
@@ -174,10 +176,13 @@ func (b *clipBody) span(end position.Position, live bool) (r position.Range, err
 }
 
 // clipTokenID returns a new id for the token of a clip. stream is "" for a recording that belongs to its account.
-func clipTokenID(stream string, by caller, offAir bool) string {
+func clipTokenID(stream string, by caller, offAir, accountDeleted bool) string {
 	random := access.NewID("")
 	if offAir {
 		random = tokenid.WithOffAir(random)
+	}
+	if by.scope == "" && accountDeleted {
+		random = tokenid.ForKept(random)
 	}
 	if by.scope == "" {
 		random = tokenid.ForOperator(random)
@@ -191,7 +196,7 @@ func (s recordingAPI) signClip(t store.Token, path string) (string, error) {
 	if known == nil {
 		return "", errNotReady
 	}
-	if _, deleted := known.Deleted[t.Scope]; deleted || known.IsSuspended(t.Scope) {
+	if known.IsDeleted(t.Scope) && !tokenid.IsKept(t.ID) || known.IsSuspended(t.Scope) {
 		return "", problem(http.StatusForbidden, "the account is suspended or deleted").as(codeSuspended)
 	}
 	pattern, err := token.ParsePattern(strings.TrimPrefix(path, t.Scope+"/"))

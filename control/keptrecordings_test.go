@@ -1,10 +1,16 @@
 package control
 
 import (
+	"log/slog"
+	"net/url"
+	"os"
+	"path/filepath"
 	"strings"
 	"testing"
+	"time"
 
 	"github.com/moqmesh/moqmesh/internal/controlapi/apitypes"
+	"github.com/moqmesh/moqmesh/internal/service/httpgate"
 )
 
 func TestDeletionAsksAboutRecordings(t *testing.T) {
@@ -56,4 +62,56 @@ func TestPagesListKeptRecordings(t *testing.T) {
 		i.open(testOperator, path).reads(scope+"/cam", id, "Play or download", "Delete permanently")
 	}
 	i.submit(testOperator, own, "remove-kept", "item="+id).reads("being deleted")
+}
+
+func TestOnlyAnOperatorsNewLinkOpensTheRecordingOfADeletedAccount(t *testing.T) {
+	i := start(t, settings(t))
+	scope, key := i.account()
+	stream := i.stream(key, `{"namespace":"cam","record":true,"rewind":true}`)
+	i.reportRun(scope + "/cam")
+	i.reportService("archive", apitypes.ServiceReport{Kind: apitypes.ArchiveService, Archive: "one", URLs: []string{"https://archive.example/"}})
+	link := func(by string) (jwt, id string) {
+		clip := read[apitypes.Clip](i.call("POST", "/v1/recordings/rc_a/clip", by, `{"follow":true}`).want(200))
+		address, _ := url.Parse(clip.URL)
+		return address.Query().Get("jwt"), clip.TokenID
+	}
+	opens := func(jwt, run string) bool { // as an archive with the newest scope file decides
+		file := filepath.Join(t.TempDir(), "scopes.json")
+		if err := os.WriteFile(file, i.s.docs.Snapshot().ScopeFileContent(), 0o600); err != nil {
+			t.Fatal(err)
+		}
+		gate, err := httpgate.New(t.Context(), httpgate.Auth{ScopeFile: file}, httpgate.SessionLog{}, slog.New(slog.DiscardHandler))
+		if err != nil {
+			t.Fatal(err)
+		}
+		grant, err := gate.Recordings(t.Context(), jwt, scope+"/cam", run)
+		return err == nil && gate.Holds(time.Now(), grant)
+	}
+	earlier := map[string]string{"a ticket": read[Descriptor](i.call("POST", "/v1/tokens/viewer", key, `{"stream":"`+stream+`","recordings":"all"}`).want(200)).Token}
+	earlier["the account's link"], _ = link(key)
+	earlier["an operator's link"], _ = link(testOperator)
+	expectEarlier := func(want bool) {
+		t.Helper()
+		for what, jwt := range earlier {
+			if opens(jwt, "r1") != want {
+				t.Errorf("%s from before the deletion opens the recording: %t", what, !want)
+			}
+		}
+	}
+	expectEarlier(true)
+
+	i.call("DELETE", "/v1/accounts/"+scope+"?recordings=keep", testOperator, "").want(204)
+	jwt, id := link(testOperator)
+	if !opens(jwt, "r1") || opens(jwt, "r2") {
+		t.Error("the new link does not open exactly its recording")
+	}
+	expectEarlier(false)
+	timeline := read[apitypes.TimelinePage](i.call("GET", "/v1/timelines?kept=true", testOperator, "").want(200)).Timelines[0].ID
+	i.call("POST", "/v1/timelines/"+timeline+"/clip", testOperator, "").want(200)
+	i.submit(testOperator, "same-origin", "recording", "item="+timeline).reads("Download as MP4")
+	i.call("POST", "/v1/recordings/rc_a/clip", key, "").want(401)
+	i.call("DELETE", "/v1/tokens/"+id, testOperator, "").want(204)
+	if opens(jwt, "r1") {
+		t.Error("the link works after it was withdrawn")
+	}
 }

@@ -24,6 +24,8 @@ type ScopeFile struct {
 	Restored *Restore
 	// Members has the public keys of the relays that have joined the fleet, by kid.
 	Members map[string]*Key
+	// ClosedKept is [Account.Closed] for the tokens with which operators download the recordings of deleted accounts.
+	ClosedKept map[string]int64
 }
 
 // Restore closes the tokens of the streams that a backup lacks.
@@ -96,6 +98,8 @@ type scopeFileJSON struct {
 	Scopes   map[string]Account `json:"scopes"`
 	Restored *Restore           `json:"restored,omitempty"`
 	Members  []json.RawMessage  `json:"members,omitempty"`
+
+	ClosedKept map[string]int64 `json:"closed_kept,omitempty"`
 }
 
 // ParseScopeFile reads a scope file. Members that it does not know are ignored, so that
@@ -119,7 +123,7 @@ func parseScopeFile(data []byte) (*ScopeFile, error) {
 	if in.Rev == 0 {
 		return nil, errors.New("no rev")
 	}
-	f := &ScopeFile{Rev: in.Rev, Scopes: in.Scopes, Restored: in.Restored}
+	f := &ScopeFile{Rev: in.Rev, Scopes: in.Scopes, Restored: in.Restored, ClosedKept: in.ClosedKept}
 	if f.Restored != nil {
 		slices.Sort(f.Restored.Streams)
 	}
@@ -180,7 +184,7 @@ func (f *ScopeFile) check() error {
 // Encode returns the file's content. Of each key it holds the public half; a shared
 // secret is an error.
 func (f *ScopeFile) Encode() ([]byte, error) {
-	out := scopeFileJSON{Rev: f.Rev, Keys: []json.RawMessage{}, Scopes: f.Scopes, Restored: f.Restored}
+	out := scopeFileJSON{Rev: f.Rev, Keys: []json.RawMessage{}, Scopes: f.Scopes, Restored: f.Restored, ClosedKept: f.ClosedKept}
 	if out.Scopes == nil {
 		out.Scopes = map[string]Account{}
 	}

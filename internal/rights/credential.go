@@ -36,7 +36,7 @@ func (c Credential) Closed(file *token.ScopeFile) bool {
 	if c.Account == "" || file == nil {
 		return false
 	}
-	return !file.Open(c.Account, c.ID) || file.Lost(c.ID, c.Issued) || c.KeyID != "" && !file.Knows(c.KeyID) || c.closedWithOthers(c.facts(file))
+	return !c.open(file) || file.Lost(c.ID, c.Issued) || c.KeyID != "" && !file.Knows(c.KeyID) || c.closedWithOthers(c.facts(file))
 }
 
 // closedWithOthers reports whether the token is among those that are closed together, because too many are for a list.

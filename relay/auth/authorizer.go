@@ -189,7 +189,7 @@ func (a *Authorizer) memberGrant(now time.Time, f *token.ScopeFile, tok, kid, pa
 func (a *Authorizer) verify(ctx context.Context, now time.Time, tok, kid string, keys keySource) (c token.Claims, scope string, err error) {
 	if a.cfg.ScopeFile != nil {
 		if f := a.cfg.ScopeFile(); f != nil && f.Knows(kid) {
-			return f.Verify(now, tok)
+			return rights.Verify(f, now, tok)
 		}
 	}
 	if keys == nil {

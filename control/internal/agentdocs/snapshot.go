@@ -12,6 +12,7 @@ import (
 	"github.com/moqmesh/moqmesh/control/heartbeat"
 	"github.com/moqmesh/moqmesh/control/internal/store"
 	"github.com/moqmesh/moqmesh/internal/controlapi/apitypes"
+	"github.com/moqmesh/moqmesh/internal/controlapi/tokenid"
 	"github.com/moqmesh/moqmesh/token"
 )
 
@@ -86,6 +87,7 @@ func newAccountDocs(v store.Shared, streams *streamDocs, closedShare int) (*acco
 			account.Closed[c.ID] = c.Expires.Unix() + 1 // the file has whole seconds
 		}
 	}
+	file.ClosedKept = closedKept(v.Closed)
 	active := *file
 	active.Scopes = maps.Clone(active.Scopes)
 	for _, scope := range v.Suspended {
@@ -100,6 +102,17 @@ func newAccountDocs(v store.Shared, streams *streamDocs, closedShare int) (*acco
 		return nil, err
 	}
 	return &accountDocs{file, &heartbeat.Document{Rev: v.Revisions.Scope, Content: content}, membersByHash(v.Members), allClosed, allRecordings && allReplays && allFacts}, nil
+}
+
+// closedKept returns [token.ScopeFile.ClosedKept]. Only operators add to it, so it needs no fair shares.
+func closedKept(closed []store.Closed) map[string]int64 {
+	kept := make(map[string]int64)
+	for _, c := range closed {
+		if tokenid.IsKept(c.ID) {
+			kept[c.ID] = c.Expires.Unix() + 1
+		}
+	}
+	return kept
 }
 
 // fittingClosed returns the closed tokens that the scope file names; all = none was left out.
@@ -194,6 +207,14 @@ func (t *Snapshot) StreamOf(scope string, patterns token.Patterns) (store.Route,
 func (t *Snapshot) IsSuspended(scope string) bool {
 	_, suspended := slices.BinarySearch(t.Suspended, scope)
 	return suspended
+}
+
+// IsDeleted reports whether an account is known to be deleted. t may be nil.
+func (t *Snapshot) IsDeleted(scope string) (deleted bool) {
+	if t != nil {
+		_, deleted = t.Deleted[scope]
+	}
+	return deleted
 }
 
 // Verify checks a token the way a relay does, and returns its claims and its account.

@@ -10,6 +10,7 @@ import (
 const (
 	endMark      = "e" // and Unix seconds in base 36
 	offAirMark   = "a"
+	keptMark     = "k"
 	noHLSMark    = "n"
 	operatorMark = "o"
 	rewindMark   = "r"
@@ -52,6 +53,15 @@ func ForOperator(random string) string { return operatorMark + "-" + random }
 func IsOperators(id string) bool {
 	_, found := mark(id, operatorMark)
 	return found
+}
+
+// ForKept marks the random text of a clip's token that an operator has asked for after its account was deleted.
+func ForKept(random string) string { return keptMark + "-" + random }
+
+// IsKept reports whether an id is that of a clip with that mark.
+func IsKept(id string) bool {
+	_, found := mark(id, keptMark)
+	return found && IsClip(id)
 }
 
 // WithRewind marks the random text of a viewer's token that may rewind, although the others of its stream may not.
