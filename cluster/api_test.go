@@ -382,3 +382,32 @@ func TestOpenToken(t *testing.T) {
 		}
 	}
 }
+
+// A relay gets a new node token while it runs. Its links stay until the list answers to that.
+func TestListMoves(t *testing.T) {
+	listed(t, Config{}, `["https://a.example/"]`, func(t *testing.T, w *world, api *fakeAPI) {
+		move := func(to string) {
+			commit, err := w.cluster.PrepareConnectAPI(to)
+			if err != nil {
+				t.Fatal(err)
+			}
+			commit()
+		}
+		w.expectLinks("https://a.example/")
+		api.answer(http.StatusUnauthorized, "")
+		before := api.requests()
+		move("https://api.example/connect?key=new-s3cret")
+		w.expectLinks("https://a.example/")
+		api.serve(`["https://a.example/", "https://b.example/"]`)
+		time.Sleep(tick)
+		w.expectLinks("https://a.example/", "https://b.example/")
+		w.expectSaid(1, "cluster.connect_api peer; dialing", "https://a.example/")
+		for _, r := range api.asked[before:api.requests()] {
+			if key := r.URL.Query().Get("key"); key != "new-s3cret" {
+				t.Errorf("the list was asked for with the key %q", key)
+			}
+		}
+		move("")
+		w.expectLinks()
+	})
+}

@@ -5,23 +5,23 @@ import (
 	"maps"
 	"slices"
 	"sync"
+	"sync/atomic"
 	"time"
 
 	"github.com/moqmesh/moqmesh/cluster/peers"
-	"github.com/moqmesh/moqmesh/internal/source"
 	"github.com/moqmesh/moqmesh/internal/throttle"
 )
 
 // Cluster manages the links of a relay. Create it with New.
 type Cluster struct {
 	cfg        Config
-	own        peers.Key // "" if Node is not set
-	api        *source.Source[*document]
-	cached     document      // stands in for api until that has a value
-	wake       chan struct{} // the static list has changed; holds one signal
-	joined     chan struct{} // an inbound session has begun or ended; holds one signal
-	aliasFound chan struct{} // a peer has turned out to be this relay; holds one signal
-	identified chan struct{} // the hop id of a peer that we dial has changed; holds one signal
+	own        peers.Key                // "" if Node is not set
+	api        atomic.Pointer[peerList] // nil = there is no ConnectAPI
+	apiMoved   chan struct{}            // api has been replaced; holds one signal
+	wake       chan struct{}            // the static list has changed; holds one signal
+	joined     chan struct{}            // an inbound session has begun or ended; holds one signal
+	aliasFound chan struct{}            // a peer has turned out to be this relay; holds one signal
+	identified chan struct{}            // the hop id of a peer that we dial has changed; holds one signal
 	dns        dnsState
 	trees      appliedTrees // belongs to Run
 
@@ -61,7 +61,7 @@ func New(cfg Config) (*Cluster, error) {
 	c := &Cluster{
 		cfg: cfg, own: own, static: cfg.Static, joined: make(chan struct{}, 1),
 		aliasFound: make(chan struct{}, 1), aliases: make(aliases), identified: make(chan struct{}, 1),
-		wake: make(chan struct{}, 1), dns: dnsState{changed: make(chan struct{}, 1)},
+		wake: make(chan struct{}, 1), apiMoved: make(chan struct{}, 1), dns: dnsState{changed: make(chan struct{}, 1)},
 		set: peers.NewSet(own), adverts: peers.NewAdverts(),
 		links: make(map[peers.Key]*link), inbound: make(map[*Inbound]struct{}), dialled: make(map[*Dialled]struct{}),
 		leaving: make(chan struct{}), gossipLimits: newGossipLimits(), refusedAdverts: throttle.Lines{Every: time.Minute},
@@ -69,10 +69,31 @@ func New(cfg Config) (*Cluster, error) {
 	cfg.Origin.MonitorLinks()
 	c.leave = sync.OnceFunc(func() { close(c.leaving) })
 	if cfg.ConnectAPI != "" {
-		c.api, err = cfg.list(own)
-		c.cached = cfg.readListCache(own)
+		list := &peerList{standIn: cfg.readListCache(own)}
+		list.Source, err = cfg.list(own)
+		c.api.Store(list)
 	}
 	return c, err
+}
+
+// PrepareConnectAPI checks another Config.ConnectAPI, and returns the function that puts it in force. The links stay as they are
+// until the new list has been read.
+func (c *Cluster) PrepareConnectAPI(location string) (commit func(), err error) {
+	var list *peerList
+	if location != "" {
+		cfg := c.cfg
+		cfg.ConnectAPI, list = location, new(peerList)
+		if list.Source, err = cfg.list(c.own); err != nil {
+			return nil, err
+		}
+	}
+	return func() {
+		if list != nil {
+			list.standIn = c.listed()
+		}
+		c.api.Store(list)
+		signal(c.apiMoved)
+	}, nil
 }
 
 // SetStatic replaces Config.Static. Links that are no longer listed, and not wanted by another owner, are closed. An
@@ -104,21 +125,12 @@ func (c *Cluster) Run(ctx context.Context) error {
 	c.begin()
 	adverts := c.advertise()
 	defer adverts.close()
-	var listed <-chan struct{}
-	var look <-chan time.Time
-	shown := c.cfg.Certificate()
-	if c.api != nil {
-		listed = c.api.Changed()
-		every := time.NewTicker(time.Second)
-		defer every.Stop()
-		look = every.C
-		c.running.Go(func() { c.api.Run(ctx) })
-	}
+	shown, api := c.cfg.Certificate(), c.watchList(ctx)
 	if c.cfg.DNS != nil {
 		c.running.Go(func() { c.pollDNS(ctx) })
 	}
 	c.follow(ctx, peers.Static)
-	if c.api != nil {
+	if api.list != nil {
 		c.followList(ctx)
 	}
 	advertised, pause := adverts.changed(), stoppedTimer()
@@ -140,13 +152,17 @@ func (c *Cluster) Run(ctx context.Context) error {
 			c.followTrees()
 		case <-c.dns.changed:
 			c.follow(ctx, peers.DNS)
-		case <-listed:
-			listed = c.api.Changed()
+		case <-api.changed:
+			api.changed = api.list.Changed()
 			c.followList(ctx)
-		case <-look:
-			if now := c.cfg.Certificate(); now != shown { // the old certificate may have been refused the list
+		case <-c.apiMoved:
+			api.stop()
+			api = c.watchList(ctx)
+			c.followList(ctx)
+		case <-api.look:
+			if now, list := c.cfg.Certificate(), api.list; now != shown { // the old certificate may have been refused the list
 				shown = now
-				c.running.Go(func() { _ = c.api.Load(ctx) }) // errors are in the status
+				c.running.Go(func() { _ = list.Load(ctx) }) // errors are in the status
 			}
 		case <-advertised:
 			c.takeAdverts(adverts)
@@ -172,7 +188,7 @@ func (c *Cluster) Run(ctx context.Context) error {
 }
 
 func (c *Cluster) begin() {
-	if len(c.cfg.Static) == 0 && c.api == nil && c.cfg.DNS == nil && !c.cfg.Mesh {
+	if len(c.cfg.Static) == 0 && c.api.Load() == nil && c.cfg.DNS == nil && !c.cfg.Mesh {
 		c.cfg.Log.Info("no cluster peers configured; running standalone")
 	}
 	c.mu.Lock()
@@ -195,7 +211,7 @@ func (c *Cluster) follow(ctx context.Context, owner peers.Owner) {
 func (c *Cluster) followAll(ctx context.Context) {
 	c.follow(ctx, peers.Static)
 	c.follow(ctx, peers.DNS)
-	if c.api != nil {
+	if c.api.Load() != nil {
 		c.follow(ctx, peers.API)
 	}
 }

@@ -198,8 +198,9 @@ func withNode(at, node string) string {
 
 // List returns the status of the peer list; the zero value if there is none.
 func (c *Cluster) List() source.Status {
-	if c.api == nil {
+	list := c.api.Load()
+	if list == nil {
 		return source.Status{}
 	}
-	return c.api.Status()
+	return list.Status()
 }

@@ -100,7 +100,7 @@ func (c *Cluster) refuseAdvert(err error, now time.Time) {
 }
 
 // discoversLocked reports whether we dial discovered relays. A relay without configured peers waits to be dialled.
-func (c *Cluster) discoversLocked() bool { return len(c.static) > 0 || c.api != nil }
+func (c *Cluster) discoversLocked() bool { return len(c.static) > 0 || c.api.Load() != nil }
 
 // discoveredLocked returns the discovered relays that we have to dial. One that has dialled us is left out: a second
 // session would bypass the settings of its entry.

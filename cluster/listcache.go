@@ -1,21 +1,54 @@
 package cluster
 
 import (
+	"context"
 	"errors"
 	"io/fs"
 	"os"
 	"slices"
+	"time"
 
 	"github.com/moqmesh/moqmesh/cluster/peers"
 	"github.com/moqmesh/moqmesh/internal/fsutil"
+	"github.com/moqmesh/moqmesh/internal/source"
 )
 
-// listed returns the newest document of ConnectAPI, or the cached one while there is none.
+// peerList is the list at one location of ConnectAPI.
+type peerList struct {
+	*source.Source[*document]
+	standIn document // the cached document, or that of the earlier location; it applies until the source has one
+}
+
+// listWatch is how Run follows a peerList. Without one, its channels are nil.
+type listWatch struct {
+	list    *peerList
+	changed <-chan struct{}  // closed when the list has a new document
+	look    <-chan time.Time // ticks when our certificate is to be looked at
+	stop    func()
+}
+
+// watchList keeps reading the list that is in force, until ctx ends or the watch is stopped.
+func (c *Cluster) watchList(ctx context.Context) listWatch {
+	list := c.api.Load()
+	if list == nil {
+		return listWatch{stop: func() {}}
+	}
+	ctx, stop := context.WithCancel(ctx)
+	w := listWatch{list: list, changed: list.Changed(), look: time.Tick(time.Second), stop: stop}
+	c.running.Go(func() { _ = list.Run(ctx) }) // until ctx ends
+	return w
+}
+
+// listed returns the newest document of ConnectAPI; an empty one without that.
 func (c *Cluster) listed() document {
-	if d := c.api.Get(); d != nil {
+	list := c.api.Load()
+	if list == nil {
+		return document{}
+	}
+	if d := list.Get(); d != nil {
 		return *d
 	}
-	return c.cached
+	return list.standIn
 }
 
 // Listed reports whether the list of ConnectAPI has a peer.

@@ -18,7 +18,7 @@ type appliedTrees struct {
 
 // followTrees gives the origin a new plan if the trees of ConnectAPI have changed, or the hop id of a relay in them.
 func (c *Cluster) followTrees() {
-	if c.api == nil {
+	if c.api.Load() == nil {
 		return
 	}
 	list := c.listed().trees

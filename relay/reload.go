@@ -41,7 +41,7 @@ func withLive(running, next conf.Relay) conf.Relay {
 	c.Web.TrustedProxies = next.Web.TrustedProxies
 	c.Web.HTTPS.Listen = running.Web.HTTPS.Listen
 	c.Cluster.Connect, c.Cluster.InternalPeers = next.Cluster.Connect, next.Cluster.InternalPeers
-	c.Cluster.Protect = next.Cluster.Protect
+	c.Cluster.Protect, c.Cluster.ConnectAPI = next.Cluster.Protect, next.Cluster.ConnectAPI
 	c.Log.Level = next.Log.Level
 	return c
 }
@@ -80,6 +80,9 @@ func (r *Relay) prepare(running, next conf.Relay) (commit func(), err error) {
 	if differ(next.Cluster.Connect, running.Cluster.Connect) {
 		static, err := staticPeers(next, r.log)
 		add(func() { r.demand.setStatic(static) }, err)
+	}
+	if next.Cluster.ConnectAPI != running.Cluster.ConnectAPI {
+		add(r.cluster.PrepareConnectAPI(next.Cluster.ConnectAPI))
 	}
 	if differ(next.Cluster.Protect, running.Cluster.Protect) {
 		add(func() { r.protection.configure(next.Cluster) }, nil)

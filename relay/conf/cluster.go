@@ -22,7 +22,7 @@ type Cluster struct {
 	Probes bool          `key:"probes" help:"probe the links that broadcasts are pulled over, and leave those that are silent or slow; false = wait for quic.idle_timeout"`
 
 	Connect         Peers  `key:"connect" reload:"live" help:"URLs of relays to dial; \"?cost=N\" sets the price of the link; in the file also {url, cost, egress, token, id, upstream, capacity}"`
-	ConnectAPI      string `key:"connect_api" secret:"url" help:"URL or file of a JSON array of relays to dial; changes are applied while running"`
+	ConnectAPI      string `key:"connect_api" secret:"url" reload:"live" help:"URL or file of a JSON array of relays to dial; changes are applied while running"`
 	ConnectAPICache string `key:"connect_api_cache" help:"file that keeps the last list of connect_api, for a start while that cannot be read"`
 	// CoordinatorFile is shared with other programs on this host; see package coordfile.
 	CoordinatorFile string `key:"coordinator_file" help:"JSON file that names the relay to pull a broadcast from when nobody announces it; that relay is dialled when needed"`
