@@ -21,6 +21,9 @@ const (
 	firstStream  = "live"
 )
 
+// ownKeyName is the name of the keys that a server makes for its record.
+const ownKeyName = "moqmesh up"
+
 // settleTimeout is how long the summary waits for all parts to report to the API.
 const settleTimeout = 15 * time.Second
 
@@ -175,7 +178,7 @@ func (m *machine) provision(ctx context.Context, api *controlapi.Client) error {
 
 func addKey[T any](ctx context.Context, id string, to controlapi.Resource[T]) (state.Credential, error) {
 	var made struct{ ID, Key string }
-	doc, err := to.AddKey(ctx, "moqmesh up")
+	doc, err := to.AddKey(ctx, ownKeyName)
 	if err == nil {
 		err = json.Unmarshal(doc, &made)
 	}

@@ -140,7 +140,8 @@ func (s *Servers) newID(ctx context.Context, name string) (string, error) {
 	return id, nil
 }
 
-// Remove takes the server with an id or name out of the fleet, and returns it. It stops, if it is still running.
+// Remove takes the server with an id or name out of the fleet, replaces the keys that it had, and returns it. It stops, if it is still
+// running. Repeating the call replaces the keys again.
 func (s *Servers) Remove(ctx context.Context, name string) (shared.Server, error) {
 	all, err := s.store.Servers(ctx)
 	if err != nil {
@@ -153,12 +154,15 @@ func (s *Servers) Remove(ctx context.Context, name string) (shared.Server, error
 	if all[i].ID == s.own.serverID() {
 		return all[i], errors.New("that is this machine: run the command on a server that stays")
 	}
-	api, err := s.own.folder.API()
-	if err != nil {
+	if _, err := s.own.folder.API(); err != nil {
 		return all[i], err
 	}
-	if err := s.store.Remove(ctx, all[i].ID); err != nil {
+	if err := s.store.Remove(ctx, all[i].ID); err != nil { // first, or it would take over the new keys
 		return all[i], err
+	}
+	api, err := s.replaceKeys(ctx)
+	if err != nil {
+		return all[i], fmt.Errorf("the server is removed, but keys that it had may still work, so run the command again: %w", err)
 	}
 	return all[i], forgetServices(ctx, api, serviceSuffix(all[i].ID))
 }

@@ -158,9 +158,24 @@ func TestServerJoinsAnother(t *testing.T) {
 		t.Errorf("a new server with the same database: %v", err)
 	}
 
-	check(t, a.database.Remove(t.Context(), "b"))
+	check(t, errors.Join(a.database.Remove(t.Context(), "b"), a.prepareKeys()))
+	_, relayBefore, _ := a.layers()[plan.RelayPart].File(plan.RelayPart)
+	_, err = (&Servers{own: a, store: a.database.Store}).shareNewKeys(t.Context())
+	check(t, err)
 	if _, err := b.sync(t.Context(), true); !errors.Is(err, ErrRemoved) {
 		t.Errorf("the removed server: %v", err)
+	}
+	meet(t, a)
+	kept, _ := b.readSharedSecrets()
+	replaced, damaged := a.readSharedSecrets()
+	check(t, errors.Join(damaged, a.prepareKeys()))
+	for _, name := range sharedSecrets {
+		if replaced[name] == "" || replaced[name] == kept[name] {
+			t.Errorf("the removed server has the %s that is in use", name)
+		}
+	}
+	if _, relay, _ := a.layers()[plan.RelayPart].File(plan.RelayPart); programs()[plan.RelayPart].NeedsRestart(relayBefore, relay) {
+		t.Error("new keys restart the relay")
 	}
 	postgres.Kill()
 	if _, err := openServer(t, second); !errors.Is(err, ErrRemoved) {

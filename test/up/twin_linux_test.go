@@ -4,6 +4,7 @@ package up
 
 import (
 	"encoding/json"
+	"errors"
 	"fmt"
 	"net/http"
 	"os"
@@ -14,6 +15,7 @@ import (
 	"testing"
 	"time"
 
+	"github.com/moqmesh/moqmesh/internal/controlapi"
 	"github.com/moqmesh/moqmesh/internal/controlapi/apitypes"
 	"github.com/moqmesh/moqmesh/internal/fleet"
 	"github.com/moqmesh/moqmesh/internal/test/golden"
@@ -292,6 +294,7 @@ func (s *twinSite) expectOneRecording(at *twinHost, show time.Duration) {
 // removeServer takes a running server out of the fleet, and checks that nothing remains of it.
 func (s *twinSite) removeServer(gone, left *twinHost) {
 	t := s.t
+	relay := golden.Read(t, left.dir+"/run/relay.pid")
 	s.run(left, "server", "remove", gone.name)
 	if err := gone.Wait(testproc.Timeout); testproc.ExitCode(err) != 3 {
 		t.Errorf("the server that was removed: %v, want the status 3", err)
@@ -299,6 +302,34 @@ func (s *twinSite) removeServer(gone, left *twinHost) {
 	var listed struct{ Servers []struct{ Name string } }
 	if err := json.Unmarshal([]byte(s.run(left, "server", "list", "--json")), &listed); err != nil || len(listed.Servers) != 1 {
 		t.Errorf("the servers are %+v: %v", listed, err)
+	}
+	var shown struct {
+		OperatorKey string `json:"operator_key"`
+		AccountKey  string `json:"account_key"`
+	}
+	if err := json.Unmarshal([]byte(s.run(left, "up", "--show", "--json")), &shown); err != nil {
+		t.Fatal(err)
+	}
+	for name, c := range map[string]struct{ path, old, new string }{
+		"operator's key": {"/v1/fleet", s.a.OperatorKey, shown.OperatorKey},
+		"account's key":  {"/v1/streams", s.a.AccountKey, shown.AccountKey},
+	} {
+		_, err := s.api(left, c.old).Send(t.Context(), http.MethodGet, c.path, nil)
+		if refusal, _ := errors.AsType[controlapi.Problem](err); refusal.Status != http.StatusUnauthorized {
+			t.Errorf("with the %s of the removed server: %v, want 401", name, err)
+		}
+		if _, err := s.api(left, c.new).Send(t.Context(), http.MethodGet, c.path, nil); err != nil {
+			t.Errorf("with the new %s: %v", name, err)
+		}
+	}
+	s.a.OperatorKey, s.a.AccountKey = shown.OperatorKey, shown.AccountKey
+	for _, name := range []string{"/secrets/meter.key", "/secrets/cluster.jwk", "/run/cluster.jwk"} {
+		if golden.Read(t, gone.dir+name) == golden.Read(t, left.dir+name) {
+			t.Errorf("the removed server has the %s that is in use", name)
+		}
+	}
+	if golden.Read(t, left.dir+"/run/relay.pid") != relay {
+		t.Error("the removal has restarted the relay that stays")
 	}
 	testproc.Eventually(t, "nothing is raised", func() error {
 		v, doc, err := s.api(left, s.a.OperatorKey).Fleet(t.Context())

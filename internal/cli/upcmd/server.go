@@ -111,10 +111,13 @@ func serverListMain(ctx context.Context, args []string, std cli.Streams) int {
 
 const serverRemoveAbout = `Takes a server, given by its id or name, out of the fleet. It stops if it is still
 running, and its recordings stay available. Take its address out of the common DNS name first.
+The keys that it had are replaced, those of all operators and of the first account too.
 `
 
-const serverRemoved = `Removed %s. Its machine still has the passwords of PostgreSQL and the bucket, and the fleet's keys.
-If you no longer control it, replace them.
+const serverRemoved = `Removed %s, and replaced the operators', meter and cluster keys, and the first account's key.
+'moqmesh up --show' prints yours; those of other operators are in secrets/operator.key.
+Its machine still has the passwords of PostgreSQL and the bucket, and the first stream's key. If you no
+longer control it, change them, and run this command again: the new keys are in PostgreSQL too.
 `
 
 func serverRemoveMain(ctx context.Context, args []string, std cli.Streams) int {

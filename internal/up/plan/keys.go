@@ -26,9 +26,14 @@ func WriteServerKeys(f state.Folder) error {
 	return errors.Join(f.Write(state.PublicKey, public), f.Write(state.ClusterToken, signed))
 }
 
+// NewClusterKey returns a new key for signing cluster tokens.
+func NewClusterKey() (*token.Key, error) {
+	return token.GenerateKey("ES256", parts.NewKey(token.MemberKeyPrefix), nil)
+}
+
 // ClusterKey returns the key with which this machine signs its cluster tokens, and the public half as a JWK.
 func ClusterKey(f state.Folder) (key *token.Key, public string, err error) {
-	if key, err = token.GenerateKey("ES256", parts.NewKey(token.MemberKeyPrefix), nil); err != nil {
+	if key, err = NewClusterKey(); err != nil {
 		return nil, "", err
 	}
 	jwk, err := f.Ensure(state.ClusterKey, string(key.JSON()))

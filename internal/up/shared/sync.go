@@ -57,6 +57,18 @@ func (s *Store) Sync(ctx context.Context, local Local) (v View, secrets map[stri
 	return v, secrets, err
 }
 
+// ReplaceSecrets gives secrets new contents, all at one moment. The servers take them over with their next Sync.
+func (s *Store) ReplaceSecrets(ctx context.Context, secrets map[string]string) error {
+	var names, contents []string
+	for name, content := range secrets {
+		names, contents = append(names, name), append(contents, content)
+	}
+	_, err := s.exec(ctx, `INSERT INTO moqmesh_up (name, content)
+		SELECT name, convert_to(content, 'UTF8') FROM unnest($1::text[], $2::text[]) AS secrets (name, content)
+		ON CONFLICT (name) DO UPDATE SET content = excluded.content, changed = now()`, names, contents)
+	return err
+}
+
 // claim makes sure that the database is that of a server's fleet. One without the table, as after a restore, gets the servers back
 // that this one knew: the recordings of those that are gone can only be found through their entries.
 func (s *Store) claim(ctx context.Context, entries snapshot, local Local) error {
