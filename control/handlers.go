@@ -91,7 +91,7 @@ func (s *Server) wire(proxies forwarded.Proxies, guard webhook.Guard) {
 	s.rewinders = &rewinderWatcher{store: s.store, docs: s.docs, tracker: s.tracker, warn: s.warn}
 
 	s.accounts = accountAPI{s.store, s.docs, s.limits, s.cfg.Account.Transcoding}
-	s.streams = streamAPI{s.store, s.docs, s.limits, enforcers, addresses, s.cfg.HLSWithSeats, s.warn}
+	s.streams = streamAPI{s.store, s.docs, s.limits, enforcers, addresses, s.cfg.HLSWithSeats}
 	s.recordings = recordingAPI{s.store, s.docs, enforcers, addresses, s.limits}
 	s.joins = joinAPI{s.store.Members(), s.docs, s.tracker, enforcers, s.cfg.PublicURL, s.log}
 	s.timedEvents = timedEventAPI{s.store, s.docs, s.newEventPublisher(signer), s.metrics.limited.Inc}

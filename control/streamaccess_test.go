@@ -39,7 +39,7 @@ func TestWhoGetsHLS(t *testing.T) {
 			i.reportService("hls", hlsServer)
 			made := read[Stream](i.call("POST", "/v1/streams", key, `{"namespace":"cam",`+c.fields+`}`).want(201))
 			if (made.HLS != "") != c.gets {
-				t.Errorf("address %q, warning %q", made.HLS, made.Warning)
+				t.Errorf("address %q", made.HLS)
 			}
 			rules := i.reportService("hls", hlsServer).Public
 			if id := i.issue("viewer", key, made.ID, "").TokenID; rules.NoHLS[made.ID] == c.gets || tokenid.LacksHLS(id) == c.gets || len(rules.Streams) > 0 {

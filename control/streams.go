@@ -24,7 +24,6 @@ type streamAPI struct {
 	addresses addressBook
 
 	hlsWithSeats bool // new streams get HLS whatever their limits
-	warn         warnFunc
 }
 
 // Stream is a stream as its account sees it.
@@ -54,20 +53,12 @@ func (s streamAPI) showStreamWith(ctx context.Context, v store.Stream, d service
 	return out
 }
 
-// hlsWarning is for the owner of a stream whose seats are limited, and for which nobody has chosen hls_access.
-const hlsWarning = "any number of HLS players can share one of its seats: set hls_access to unless_limited, or to always if that is intended"
-
-// showHLSAccess takes the HLS server's addresses out of a stream that gets no HLS, and warns if HLS bypasses its seats.
+// showHLSAccess takes the HLS server's addresses out of a stream that gets no HLS.
 func (s streamAPI) showHLSAccess(out *Stream, v store.Stream) {
 	known := s.docs.Snapshot()
-	oneViewer := known != nil && known.OneViewerAccounts[v.Scope]
 	out.HLSAccess = v.HLSAccess
-	switch {
-	case v.RefusesHLS(oneViewer):
+	if v.RefusesHLS(known != nil && known.OneViewerAccounts[v.Scope]) {
 		out.HLS, out.Thumbnail = "", ""
-	case out.HLS != "" && v.HLSAccess == "" && v.LimitsSeats(oneViewer):
-		out.Warning = hlsWarning
-		s.warn(time.Now(), "HLS of "+v.Scope, "", "HLS bypasses the seats of a stream", "scope", v.Scope, "stream", v.ID, "cure", "set its hls_access")
 	}
 }
 
@@ -130,9 +121,10 @@ func (s streamAPI) addStream(ctx context.Context, in *newStream) (*oneStream, er
 		Seats: in.Body.Seats.Value, Turn: turn(in.Body.TurnS.Value), Public: in.Body.Public, Protected: in.Body.Protected, OneViewer: in.Body.OneViewer, Created: now(),
 		SharedSeats: in.Body.SharedSeats, Record: in.Body.Record, Rewind: in.Body.Rewind, Transcode: in.Body.Transcode, Region: in.Body.Region, HLSAccess: in.Body.HLSAccess,
 	}
-	if v.HLSAccess == "" && !s.hlsWithSeats {
-		v.HLSAccess = apitypes.HLSUnlessLimited
+	if v.HLSAccess == "" && s.hlsWithSeats {
+		v.HLSAccess = apitypes.HLSAlways
 	}
+	v.HLSAccess = cmp.Or(v.HLSAccess, apitypes.HLSUnlessLimited)
 	if err := checkServable(v.Namespace, v.Record, v.Transcode); err != nil {
 		return nil, err
 	}

@@ -1,7 +1,6 @@
 package web
 
 import (
-	"cmp"
 	"errors"
 	"fmt"
 	"net/http"
@@ -38,7 +37,7 @@ func (setupView) Switches() []setting { return switches }
 
 // Settings returns the stream's settings as its form sends them.
 func (v setupView) Settings() url.Values {
-	form := url.Values{"hls_access": {cmp.Or(v.HLSAccess, apitypes.HLSAlways)}, "region": {v.Region}}
+	form := url.Values{"hls_access": {v.HLSAccess}, "region": {v.Region}}
 	for _, s := range switches {
 		if s.of(v.Stream) {
 			form.Set(s.Name, "on")

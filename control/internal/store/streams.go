@@ -33,7 +33,7 @@ type Stream struct {
 	Opens     time.Time
 	Transcode bool   // transcoders make renditions of it
 	Region    string // whose origin its publishers use; "" = home
-	HLSAccess string // one of [apitypes.HLSAccesses]; "" = nobody has chosen, so always
+	HLSAccess string // one of [apitypes.HLSAccesses]
 	// Restricted: its anonymous viewers reach only the recordings of a [Restriction]. The store sets it.
 	Restricted bool
 	// PublicSince is when it was last made public; zero = it is private, or was created public. The store sets it.
@@ -53,7 +53,7 @@ func (v Stream) LimitsSeats(oneViewer bool) bool {
 
 // RefusesHLS reports whether HLS servers turn the stream's viewers away. oneViewer is the setting of its account.
 func (v Stream) RefusesHLS(oneViewer bool) bool {
-	return v.HLSAccess == apitypes.HLSNever || v.HLSAccess == apitypes.HLSUnlessLimited && v.LimitsSeats(oneViewer)
+	return v.HLSAccess == apitypes.HLSNever || v.HLSAccess != apitypes.HLSAlways && v.LimitsSeats(oneViewer)
 }
 
 const streamColumns = `id, scope, namespace, seats, turn_ms, public, created_ms, protected, one_viewer, recorded, rewind, opens_ms, transcoded, region, hls_access, restricted,

@@ -55,7 +55,7 @@ type Stream struct {
 	Region        string `json:"region,omitempty" doc:"id of the region whose origin its publishers use; absent = home"`
 	RegionIgnored string `json:"region_ignored,omitempty" doc:"why region has no effect; absent = it has"`
 
-	HLSAccess string `json:"hls_access,omitempty" doc:"when its viewers get HLS: always, unless_limited or never; absent = nobody has chosen, so always"`
+	HLSAccess string `json:"hls_access,omitempty" doc:"when its viewers get HLS: always, unless_limited or never"`
 	Warning   string `json:"warning,omitempty" doc:"what its owner should know about its settings"`
 
 	Ingest    IngestAddresses `json:"ingest,omitzero" required:"false" doc:"where encoders send it; absent = the fleet has no ingest with an address"`
