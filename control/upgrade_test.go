@@ -102,7 +102,8 @@ func testReleasedStore(t *testing.T, dir string) {
 			had.move(t, by)
 			i := start(t, cfg)
 			if name == "backup" { // its public streams wait for an archive to say that none has been closed since
-				(&fakeArchive{kept: apitypes.WithdrawalReport{Synced: time.Now().UnixMilli()}}).report(i)
+				id, _ := i.s.store.Identity(t.Context())
+				(&fakeArchive{kept: apitypes.WithdrawalReport{Store: id, Synced: time.Now().UnixMilli()}}).report(i)
 			}
 			i.answersAsFirst(had)
 			if had.Changes != nil {

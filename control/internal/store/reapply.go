@@ -96,7 +96,7 @@ func (s *Store) reapplyMissing(
 		return missing, explain("read withdrawals", err)
 	}
 	return missing, s.change(ctx, "release public streams", func(tx *sql.Tx) error {
-		if _, err := tx.ExecContext(ctx, `UPDATE streams SET public = 1, unconfirmed = 0 WHERE unconfirmed <> 0`); err != nil {
+		if _, err := tx.ExecContext(ctx, `UPDATE streams SET public = 1, unconfirmed = 0, private_ms = NULL WHERE unconfirmed <> 0`); err != nil {
 			return err
 		}
 		return reviseStreams(ctx, tx, now)

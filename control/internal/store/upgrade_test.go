@@ -5,6 +5,7 @@ import (
 	"database/sql"
 	"errors"
 	"fmt"
+	"math"
 	"os"
 	"path/filepath"
 	"regexp"
@@ -16,6 +17,7 @@ import (
 
 	"github.com/google/go-cmp/cmp"
 
+	"github.com/moqmesh/moqmesh/internal/controlapi/apitypes"
 	"github.com/moqmesh/moqmesh/internal/test/golden"
 	"github.com/moqmesh/moqmesh/internal/test/testpostgres"
 	"github.com/moqmesh/moqmesh/internal/test/testtool"
@@ -47,12 +49,19 @@ func firstBackup(t *testing.T, name string) []byte {
 // null is a column without a value or with its default, such as one that a later schema added.
 var null = regexp.MustCompile(`("[a-z_]+":null|"role":0),?`)
 
-// safeDefault is a column that a migration fills in where nobody has chosen. TestSafeDefaultsAreMigrated checks the values.
-var safeDefault = regexp.MustCompile(`"(hls_access":"(unless_limited)?"|max_transcoded_streams":[01]),`)
+// safeDefault is a column that a migration fills in where nobody has chosen. TestSafeDefaultsAreMigrated and
+// TestUpgradeOpensNothing check the values.
+var safeDefault = regexp.MustCompile(`"(hls_access":"(unless_limited)?"|max_transcoded_streams":[01]|issuer":"unknown"|shows":"\w+"|unconfirmed":0),?`)
+
+// ticketStart is such a column, whose name the seats have always had.
+var ticketStart = regexp.MustCompile(`"since_ms":\d+,`)
 
 // rows are those of a backup, without the revisions, which rise when it is restored.
 func rows(backup []byte) (all []string) {
 	for l := range strings.Lines(string(backup)) {
+		if strings.HasPrefix(l, `{"table":"tokens"`) {
+			l = ticketStart.ReplaceAllString(l, "")
+		}
 		l = strings.ReplaceAll(null.ReplaceAllString(safeDefault.ReplaceAllString(l, ""), ""), ",}", "}")
 		if strings.HasPrefix(l, `{"table":`) && !strings.HasPrefix(l, `{"table":"revisions"`) {
 			all = append(all, l)
@@ -60,6 +69,13 @@ func rows(backup []byte) (all []string) {
 	}
 	slices.Sort(all)
 	return all
+}
+
+// confirm tells a restored store that nothing was closed since its backup.
+func confirm(t *testing.T, s *Store) {
+	t.Helper()
+	_, err := s.reapplyMissing(t.Context(), noon, apitypes.WithdrawalReport{Synced: math.MaxInt64}, nil)
+	must(t, err)
 }
 
 // wantFirst: the store holds all that the first schema had, and goes on from there.
@@ -131,6 +147,7 @@ func TestReleasedSchemas(t *testing.T) {
 				}
 				backup := golden.Read(t, dir+name)
 				must(t, s.Restore(t.Context(), noon, strings.NewReader(backup)))
+				confirm(t, s)
 				wantFirst(t, s, []byte(backup))
 				must(t, s.Close())
 			}
@@ -333,6 +350,7 @@ func testEarlierSchema(t *testing.T, schema int64, at func() string) {
 	must(t, other.Restore(t.Context(), noon, bytes.NewReader(before.Bytes())))
 	for _, s := range []*Store{s, other} {
 		must(t, s.Migrate(t.Context()))
+		confirm(t, s)
 		after.Reset()
 		must(t, s.Backup(t.Context(), noon, &after))
 		if diff := cmp.Diff(rows(before.Bytes()), rows(after.Bytes())); diff != "" {
