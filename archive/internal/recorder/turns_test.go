@@ -5,6 +5,7 @@ import (
 	"testing"
 	"time"
 
+	"github.com/moqmesh/moqmesh/archive/internal/store"
 	"github.com/moqmesh/moqmesh/internal/replay"
 	"github.com/moqmesh/moqmesh/moq"
 )
@@ -13,7 +14,7 @@ import (
 func TestClaimDoesNotOutlastAFrozenProcess(t *testing.T) {
 	began := time.Now()
 	c := newClaims(moq.NewOrigin(1, moq.NewCache(1<<20)), "a", []string{"b"})
-	r := &recording{follower: &follower{Recorder: &Recorder{claims: c}, name: "cam"}, turn: newTurn(began)}
+	r := &recording{follower: &follower{Recorder: &Recorder{claims: c, cfg: Config{Store: new(store.Store)}}, name: "cam"}, turn: newTurn(began)}
 	r.entering.Store(true) // so it needs no run
 	defend := func(after time.Duration) error {
 		r.heard.Store(began.Add(after).UnixNano())

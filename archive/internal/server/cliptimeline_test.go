@@ -4,6 +4,8 @@ import (
 	"bytes"
 	"math"
 	"net/http"
+	"os"
+	"path/filepath"
 	"slices"
 	"strconv"
 	"strings"
@@ -15,6 +17,7 @@ import (
 	"github.com/moqmesh/moqmesh/archive/internal/conf"
 	"github.com/moqmesh/moqmesh/internal/media/timeline"
 	"github.com/moqmesh/moqmesh/internal/test/testtool"
+	"github.com/moqmesh/moqmesh/token"
 )
 
 // aired is a stretch of a clip that comes from one studio.
@@ -71,7 +74,8 @@ func TestClipAcrossOpenGOPs(t *testing.T) {
 			}
 			show, other := encode("null", "anull"), encode("negate", "volume=0.3")
 			synctest.Test(t, func(t *testing.T) {
-				r := newRig(t, func(c *conf.Config) { c.Clips.Memory = 4 << 20 }) // so the clip keeps only some of its media
+				withKey, owner := ownerOfAll(t)
+				r := newRig(t, withKey, func(c *conf.Config) { c.Clips.Memory = 4 << 20 }) // so the clip keeps only some of its media
 				primary := r.studio("cam")
 				time.Sleep(time.Millisecond)
 				standby := r.studio(".idle")
@@ -89,7 +93,7 @@ func TestClipAcrossOpenGOPs(t *testing.T) {
 
 				var sent []string
 				for _, run := range r.store.Runs("cam") {
-					sent = append(sent, r.save("/clip/cam?run="+run.ID).pictures(t, "fatal")...)
+					sent = append(sent, r.save("/clip/cam?off_air=1&run="+run.ID+owner).pictures(t, "fatal")...)
 				}
 				var shown []string
 				files := 0
@@ -106,6 +110,20 @@ func TestClipAcrossOpenGOPs(t *testing.T) {
 			})
 		})
 	}
+}
+
+// ownerOfAll returns a key for the archive, and the end of a query with a token of it that owns all recordings.
+func ownerOfAll(t *testing.T) (withKey func(*conf.Config), query string) {
+	t.Helper()
+	key, err := token.GenerateKey("HS256", "k", nil)
+	check(t, err)
+	file, all := filepath.Join(t.TempDir(), "key.jwk"), token.Patterns{token.Everything}
+	check(t, os.WriteFile(file, key.JSON(), 0o600))
+	replays, err := token.ParsePatterns([]string{"**/.rewind/*"})
+	check(t, err)
+	jwt, err := key.Sign(token.Claims{Scope: token.Scope{Publish: replays, Subscribe: append(all, replays...)}})
+	check(t, err)
+	return func(c *conf.Config) { c.Auth.Key = file }, "&jwt=" + jwt
 }
 
 // pictures returns the checksums of the frames that ffmpeg decodes.
@@ -126,7 +144,8 @@ func TestClipFollowsTheTimeline(t *testing.T) {
 	show := newFilm(t, "64x36", "-vf", noise, "-profile:v", "baseline")
 	other := newFilm(t, "64x36", "-vf", noise, "-video_track_timescale", "90000", "-af", "volume=0.3", "-x264-params", "b-adapt=0")
 	synctest.Test(t, func(t *testing.T) {
-		r, start := newRig(t), time.Now()
+		withKey, owner := ownerOfAll(t)
+		r, start := newRig(t, withKey), time.Now()
 		primary := r.studio("cam")
 		time.Sleep(time.Millisecond)
 		standby := r.studio(".idle")
@@ -156,7 +175,8 @@ func TestClipFollowsTheTimeline(t *testing.T) {
 		whole := expect("/clip/cam", before, during, after)
 		expect("/clip/cam?from="+start.Add(5*time.Second).UTC().Format(time.RFC3339), aired{1, 4, 28}, after)
 		backup := r.store.Runs("cam")[1]
-		expect("/clip/cam?run="+backup.ID, aired{1, 0, 68})
+		expect("/clip/cam?run="+backup.ID, during)
+		expect("/clip/cam?off_air=1&run="+backup.ID+owner, aired{1, 0, 68})
 
 		wait := r.loadSlowly("/clip/cam", 1)
 		check(t, r.store.Delete(t.Context(), backup, "test"))

@@ -9,6 +9,7 @@ import (
 	"os"
 	"sync"
 	"sync/atomic"
+	"syscall"
 	"testing"
 	"testing/synctest"
 	"time"
@@ -59,6 +60,7 @@ func (*fakeLink) Credentials() []expiry.Credential { return nil }
 
 // rig is an origin with an archive that can be stopped and started.
 type rig struct {
+	broken atomic.Bool // the disk fails
 	*Server
 	t      *testing.T
 	origin *moq.Origin
@@ -126,6 +128,9 @@ func (r *rig) kill() {
 }
 
 func (r *rig) sync(*os.File) error {
+	if r.broken.Load() {
+		return syscall.EIO
+	}
 	r.disk.Lock()
 	stalled := r.stalled
 	r.disk.Unlock()

@@ -91,16 +91,16 @@ func TestTwinContinuesAPublisherThatStays(t *testing.T) {
 	})
 }
 
-func TestTwinTakesOverFromAFullDisk(t *testing.T) {
+func TestTwinTakesOverFromABrokenDisk(t *testing.T) {
 	twinTest(t, func(w *twins) {
 		a := w.air("cam", "a", w.one, w.two)
 		time.Sleep(20*time.Second + moment)
-		w.one.cfg.Retention.MinFree.Percent = 99
-		check(w.t, w.one.Reload(w.one.cfg))
+		w.one.broken.Store(true)
 		time.Sleep(time.Minute)
 		a.finish()
 		w.two.expectRuns("a@1", "a@2")
-		w.expectAired("a 0-21, a 22-81", a)
+		w.one.broken.Store(false)
+		w.expectAired("a 0-20, a 21-81", a)
 	})
 }
 
