@@ -88,12 +88,19 @@ func (s *usageAPI) addUsage(ctx context.Context, in *rawBody) (*usageTaken, erro
 }
 
 func (s *usageAPI) takeEnded(ctx context.Context, report usageReport) (*usageTaken, error) {
-	now, region := time.Now(), s.regionOf(cmp.Or(report.FleetNode, report.Node))
-	sessions := make([]ledger.Session, len(report.Records))
-	for i, r := range report.Records {
-		sessions[i] = ledger.OfRecord(r, now)
-		sessions[i].Key = usageKey(r.Scope, r.TokenID, region, r.Kind)
-		sessions[i].Record = &ledger.Record{Node: report.Node, TokenID: r.TokenID, Subject: r.Subject, Transport: r.Transport, Reason: r.Reason}
+	now, at, node := time.Now(), s.placesNow(), cutText(cmp.Or(report.FleetNode, report.Node, "unknown"))
+	region := s.regionOf(node)
+	sessions := make([]ledger.Session, 0, len(report.Records))
+	for _, r := range report.Records {
+		v := ledger.OfRecord(r, now)
+		v.Key = usageKey(r.Scope, r.TokenID, region, r.Kind)
+		switch r.Kind {
+		case sessionlog.Link: // the last totals of an earlier run, which count like those that were reported while it ran
+			v.Node, v.Peer = node, cutText(at.nodeAt(cmp.Or(r.Metered, new(sessionlog.Metered)).Peer))
+		default:
+			v.Record = &ledger.Record{Node: report.Node, TokenID: r.TokenID, Subject: r.Subject, Transport: r.Transport, Reason: r.Reason}
+		}
+		sessions = append(sessions, v)
 	}
 	return s.take(ctx, sessions)
 }

@@ -9,7 +9,6 @@ import (
 	"io"
 	"io/fs"
 	"os"
-	"slices"
 
 	"github.com/moqmesh/moqmesh/internal/fsutil"
 )
@@ -45,10 +44,10 @@ func ReadOpen(log string) (records []Record, skipped int, err error) {
 	return records, skipped, err
 }
 
-// recoverOpen logs the sessions that an earlier run left open, and returns how many there were.
-func (f *file) recoverOpen() (int, error) {
+// recoverOpen logs the last totals of the links of an earlier run, which may not have been uploaded, and the sessions that it
+// left open. It returns how many sessions there were.
+func (f *file) recoverOpen() (sessions int, err error) {
 	open, _, err := ReadOpen(f.name)
-	open = slices.DeleteFunc(open, func(r Record) bool { return r.Kind == Link })
 	if err != nil || len(open) == 0 {
 		return 0, err
 	}
@@ -68,13 +67,18 @@ func (f *file) recoverOpen() (int, error) {
 		}
 	}
 	for _, r := range open {
-		if r.Reason = Crashed; unlogged[r.ID] {
-			if err := f.append(lineOf(r)); err != nil {
-				return 0, err
-			}
+		if !unlogged[r.ID] {
+			continue
+		}
+		if r.Kind != Link {
+			r.Reason = Crashed
+			sessions++
+		}
+		if err := f.append(lineOf(r)); err != nil {
+			return 0, err
 		}
 	}
-	return len(unlogged), nil
+	return sessions, nil
 }
 
 // eachLine passes the lines of a file to do, which must not keep them. Of a line that is longer than MaxLine it passes

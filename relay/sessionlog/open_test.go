@@ -10,7 +10,7 @@ import (
 	"testing"
 )
 
-// A session that was open at a crash is logged at the next start: once, and not if it had ended in time.
+// A session that was open at a crash is logged at the next start: once, and not if it had ended in time. So are the totals of links.
 func TestSessionsOfACrashAreLogged(t *testing.T) {
 	name := filepath.Join(t.TempDir(), "sessions.jsonl")
 	over, cancel := context.WithCancel(t.Context())
@@ -38,7 +38,7 @@ func TestSessionsOfACrashAreLogged(t *testing.T) {
 			t.Error(err)
 		}
 	})
-	if want := []Record{{ID: "r-12", SentBytes: 25}, {ID: "r-1", SentBytes: 10, Reason: Crashed}}; err != nil || !slices.Equal(got, want) {
+	if want := []Record{{ID: "r-12", SentBytes: 25}, {ID: "r-1", SentBytes: 10, Reason: Crashed}, {ID: "l-1", Kind: Link}}; err != nil || !slices.Equal(got, want) {
 		t.Errorf("the log has %+v (%v), want %+v", got, err, want)
 	}
 }

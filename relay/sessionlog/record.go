@@ -29,7 +29,7 @@ const (
 	Publisher = usagerecord.Publisher
 	Peer      = usagerecord.Peer // another relay
 	// Link is what the sessions that the relay dialled to one peer have carried for the account in Scope. It is in the
-	// OpenFile only.
+	// OpenFile, and in the log once the relay has started again.
 	Link = usagerecord.Link
 )
 

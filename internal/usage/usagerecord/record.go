@@ -55,7 +55,7 @@ const (
 	Publisher Kind = "publisher"
 	Peer      Kind = "peer" // another relay
 	// Link is what the sessions that the relay dialled to one peer have carried for the account in Scope. It is in the
-	// file of open sessions only.
+	// file of open sessions, and in the log once the relay has started again.
 	Link Kind = "link"
 	// Restream is what an archive has sent to another platform.
 	Restream Kind = "restream"
