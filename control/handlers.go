@@ -113,7 +113,7 @@ func (s *Server) wire(proxies forwarded.Proxies, guard webhook.Guard) {
 	s.costs = costAPI{s.store, s.tracker}
 	s.usage = &usageAPI{
 		store: s.store, docs: s.docs, tracker: s.tracker, rates: rates, services: registry,
-		log: s.log, warn: s.warn, ignored: s.metrics.usageIgnored,
+		log: s.log, warn: s.warn, ignored: s.metrics.usageIgnored, raised: &s.conditions.own,
 	}
 	s.answers.Region = s.usage.regionOf
 	s.usage.writer = ledger.NewWriter(s.store.Ledger(), s.usage.booked)

@@ -21,9 +21,11 @@ import (
 	"github.com/moqmesh/moqmesh/control/internal/services"
 	"github.com/moqmesh/moqmesh/control/internal/store"
 	"github.com/moqmesh/moqmesh/control/internal/tracker"
+	"github.com/moqmesh/moqmesh/internal/condition"
 	"github.com/moqmesh/moqmesh/internal/controlapi/tokenid"
 	"github.com/moqmesh/moqmesh/internal/fleet"
 	"github.com/moqmesh/moqmesh/internal/timing"
+	"github.com/moqmesh/moqmesh/internal/usage/usagerecord"
 	"github.com/moqmesh/moqmesh/internal/usage/usagewire"
 	"github.com/moqmesh/moqmesh/moq/wire"
 	"github.com/moqmesh/moqmesh/relay/sessionlog"
@@ -50,6 +52,7 @@ type usageAPI struct {
 	log      *slog.Logger
 	warn     warnFunc
 	ignored  prometheus.Counter
+	raised   *condition.Set // the conditions of this instance
 
 	writer *ledger.Writer
 	places atomic.Pointer[places]
@@ -95,6 +98,9 @@ func (s *usageAPI) takeEnded(ctx context.Context, report usageReport) (*usageTak
 		v := ledger.OfRecord(r, now)
 		v.Key = usageKey(r.Scope, r.TokenID, region, r.Kind)
 		switch r.Kind {
+		case usagerecord.Lost:
+			s.noteLoss(node, cutText(r.Reason))
+			continue
 		case sessionlog.Link: // the last totals of an earlier run, which count like those that were reported while it ran
 			v.Node, v.Peer = node, cutText(at.nodeAt(cmp.Or(r.Metered, new(sessionlog.Metered)).Peer))
 		default:
@@ -170,6 +176,11 @@ func (s *usageAPI) take(ctx context.Context, sessions []ledger.Session) (*usageT
 	out := new(usageTaken)
 	out.Body.Accepted = len(sessions)
 	return out, nil
+}
+
+// noteLoss alerts the operators to usage of a relay or service that will not be billed.
+func (s *usageAPI) noteLoss(node, why string) {
+	s.raised.RaiseUntil(time.Now().Add(condition.Linger), condition.UsageLost, node, why)
 }
 
 // booked tells of reports that were ignored.

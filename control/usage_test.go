@@ -8,6 +8,8 @@ import (
 	"testing"
 	"time"
 
+	"github.com/moqmesh/moqmesh/internal/condition"
+	"github.com/moqmesh/moqmesh/internal/usage/usagerecord"
 	"github.com/moqmesh/moqmesh/internal/usage/usagewire"
 	"github.com/moqmesh/moqmesh/relay/sessionlog"
 )
@@ -110,5 +112,22 @@ func TestOverLimit(t *testing.T) {
 		if !valid(a, a.publisher) || valid(a, a.viewer) == (action == "cut_off") {
 			t.Errorf("%s: publisher valid %v, viewer valid %v", action, valid(a, a.publisher), valid(a, a.viewer))
 		}
+	}
+}
+
+// wantUsageLost fails unless the operators are told that usage of a relay is missing.
+func (i *instance) wantUsageLost(node string) {
+	i.t.Helper()
+	if raised := i.s.conditions.own.Report(time.Now()).Conditions; len(raised) != 1 || raised[0].Code != condition.UsageLost || raised[0].Key != node {
+		i.t.Errorf("the conditions are %+v, want %s of %s", raised, condition.UsageLost, node)
+	}
+}
+
+func TestLostUsageIsACondition(t *testing.T) {
+	i := start(t, settings(t))
+	i.upload("/v1/usage", "edge", sessionlog.Record{ID: "lost-1", At: now(), Kind: usagerecord.Lost, Reason: "deleted"})
+	i.wantUsageLost("edge")
+	if got := read[UsageDocumentBody](i.call("GET", "/v1/usage?scope=*", testOperator, "").want(200)); len(got.Usage) > 0 {
+		t.Errorf("the report of a loss is booked as %+v", got.Usage)
 	}
 }

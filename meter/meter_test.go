@@ -320,7 +320,7 @@ func TestMeterWithoutFiles(t *testing.T) {
 	})
 }
 
-// Every usage record is uploaded at least once, from the last position, and those that the API rejects are skipped.
+// Every usage record is uploaded at least once, from the last position, and those that the API rejects are reported as lost.
 func TestMeterUsage(t *testing.T) {
 	bubble(t, func(t *testing.T, f folder, h *host, api *fakeAPI) {
 		c := f.config("away", "api")
@@ -339,7 +339,7 @@ func TestMeterUsage(t *testing.T) {
 		io.WriteString(log, line("d"))
 		defer start(t, h, c)()
 		pass(period)
-		if !slices.Equal(api.usage, []string{"a", "b", "c", "d"}) {
+		if len(api.usage) != 5 || !strings.HasPrefix(api.usage[2], "lost-") || !slices.Equal(api.usage, []string{"a", "b", api.usage[2], "c", "d"}) {
 			t.Errorf("usage %q", api.usage)
 		}
 		if _, n := api.last(); n != 0 {

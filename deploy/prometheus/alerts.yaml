@@ -239,6 +239,11 @@ groups:
         annotations:
           summary: "{{ or $labels.node $labels.region \"fleet\" }}: recordings are being deleted early to keep space free"
           description: "Enlarge the disk, move recordings to a bucket, or keep them for a shorter time."
+      - alert: ConditionUsageLost
+        expr: max without (instance) (moqmesh_control_conditions{code="usage.lost"}) > 0
+        annotations:
+          summary: "{{ or $labels.node $labels.region \"fleet\" }}: usage that was metered is missing from the bills"
+          description: "Allow for it in the invoices of this period. If a session log was deleted, raise session_log.keep, so that it outlasts an outage of the API."
       - alert: ConditionTranscodeMissing
         expr: max without (instance) (moqmesh_control_conditions{code="transcode.missing"}) > 0
         annotations:

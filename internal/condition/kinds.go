@@ -46,6 +46,7 @@ const (
 	ServerSilent          Code = "server.silent"           // the server's region
 	ChannelUnusable       Code = "channel.unusable"        // the name of the channel
 	ServersOutOfStep      Code = "servers.out_of_step"     // none
+	UsageLost             Code = "usage.lost"              // the relay or service that metered it
 	SettingsRefused       Code = "settings.refused"        // none
 )
 
@@ -190,6 +191,11 @@ var Kinds = []Kind{
 		Code: DeletedEarly, Severity: Warning,
 		Summary: "recordings are being deleted early to keep space free",
 		Advice:  "Enlarge the disk, move recordings to a bucket, or keep them for a shorter time.",
+	},
+	{
+		Code: UsageLost, Severity: Warning,
+		Summary: "usage that was metered is missing from the bills",
+		Advice:  "Allow for it in the invoices of this period. If a session log was deleted, raise session_log.keep, so that it outlasts an outage of the API.",
 	},
 	{
 		Code: TranscodeMissing, Severity: Warning,

@@ -61,4 +61,6 @@ const (
 	Restream Kind = "restream"
 	// Transcode is the time for which a transcoder has encoded a rendition.
 	Transcode Kind = "transcode"
+	// Lost stands for records that will never reach the API, and its Reason says why. It is uploaded, and never in a file.
+	Lost Kind = "lost"
 )

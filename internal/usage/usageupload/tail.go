@@ -18,8 +18,9 @@ type position = logposition.Position
 type batch struct {
 	records []sessionlog.Record
 	skipped int  // invalid or incomplete lines
-	missed  bool // the file read last is gone
-	to      position
+	missed  bool // a file is gone that may not have been read to its end
+	// The records lie between from and to, in one file.
+	from, to position
 }
 
 // Limits of a batch; its JSON is below 1 MiB.
@@ -35,6 +36,9 @@ const maxFiles = 1000
 type tail struct {
 	name string
 	last *os.File // the file read last; kept open, because it may be renamed or deleted before its end is read
+	// successor is the identity of the file that follows the one with the identity successorOf. Files are deleted oldest first, so
+	// none has been lost for as long as it is there.
+	successor, successorOf string
 }
 
 func (t *tail) close() {
@@ -47,7 +51,7 @@ func (t *tail) close() {
 func (t *tail) read(from position, limit int) (b batch, err error) {
 	n, f, err := t.find(from.File)
 	if err != nil || f == nil {
-		return batch{to: from}, err
+		return batch{from: from, to: from}, err
 	}
 	defer func() {
 		if t.last != f {
@@ -62,6 +66,8 @@ func (t *tail) read(from position, limit int) (b batch, err error) {
 		b.to.Offset = 0
 	}
 	for {
+		t.noteSuccessor(n, b.to.File)
+		b.from = b.to
 		end, err := b.take(f, limit)
 		switch {
 		case err != nil || len(b.records) > 0:
@@ -81,7 +87,26 @@ func (t *tail) read(from position, limit int) (b batch, err error) {
 		if f != t.last {
 			f.Close()
 		}
-		n, f, b.to = next, newer, position{File: logposition.Identity(newer)}
+		id := logposition.Identity(newer)
+		b.missed = b.missed || n == unnamed && t.successorOf == b.to.File && t.successor != id
+		n, f, b.to = next, newer, position{File: id}
+	}
+}
+
+// noteSuccessor remembers which file follows the one with number n and an identity, once there is such a file.
+func (t *tail) noteSuccessor(n int, id string) {
+	var newer *os.File
+	if n > 0 {
+		newer, _ = os.Open(sessionlog.Rotated(t.name, n-1)) // after a rename, the next read finds it
+	} else if n == unnamed && t.successorOf != id {
+		_, newer, _ = t.look("") // likewise
+	}
+	if newer == nil {
+		return
+	}
+	defer closeAll(newer)
+	if next := logposition.Identity(newer); next != "" && next != id {
+		t.successor, t.successorOf = next, id
 	}
 }
 
