@@ -4,6 +4,7 @@ import (
 	"cmp"
 	"net/url"
 	"regexp"
+	"time"
 
 	"github.com/moqmesh/moqmesh/internal/config"
 	"github.com/moqmesh/moqmesh/internal/controlapi"
@@ -31,6 +32,8 @@ type Config struct {
 	Log        string `key:"session_log.file" was:"log" help:"the relay's session_log.file, whose records are sent to the API as usage; empty = none"`
 	RelayID    string `key:"relay_id" help:"name of this relay in usage records; default: node"`
 	OffsetFile string `key:"offset_file" help:"file that records how much of the log has been sent; default: the log's name with .offset appended"`
+
+	UsageTimeout time.Duration `key:"api.usage_timeout" help:"how long a stop waits for the API to take the rest of the session log, if that does not outlive the program; 0 = one attempt"`
 
 	Once   bool `key:"once" help:"send one heartbeat, carry out the reply and exit: status 0 if the relay and every API answered, else 1"`
 	DryRun bool `key:"dry_run" help:"print the heartbeat instead of sending it, and exit"`

@@ -96,7 +96,7 @@ func New(ctx context.Context, cfg Config, opts Options) (*Meter, error) {
 	}
 	if cfg.Log != "" {
 		m.usage = &usageupload.Config{
-			File: cfg.Log, OffsetFile: cfg.OffsetFile, Failures: failures,
+			File: cfg.Log, OffsetFile: cfg.OffsetFile, Failures: failures, StopTimeout: cfg.UsageTimeout,
 			SendEnded: newUploader(cfg, clients.apis(), "/v1/usage").send,
 			SendOpen:  newUploader(cfg, clients.apis(), "/v1/usage/running").send,
 		}

@@ -409,3 +409,25 @@ func TestMeterUploadsUsageWhenItStops(t *testing.T) {
 		})
 	}
 }
+
+// A pod's log goes with it, so its agent stays until the API is back, or its time is up.
+func TestMeterWaitsForTheAPIWhenItStops(t *testing.T) {
+	for outage, wantRecords := range map[time.Duration]int{time.Minute: 1, time.Hour: 0} {
+		bubble(t, func(t *testing.T, f folder, h *host, api *fakeAPI) {
+			c := f.config("api")
+			c.Log, c.Node, c.RelayID, c.UsageTimeout = f.path("sessions.jsonl"), "", "edge1", 2*time.Minute
+			api.set(func(a *fakeAPI) {
+				a.fault = func(w http.ResponseWriter, _ *http.Request) { w.WriteHeader(http.StatusServiceUnavailable) }
+			})
+			f.write("sessions.jsonl", line("last"))
+			stop := start(t, h, c)
+			pass(period / 2)
+			began := time.Now()
+			defer time.AfterFunc(outage, func() { api.set(func(a *fakeAPI) { a.fault = nil }) }).Stop()
+			stop()
+			if took := time.Since(began); len(api.usage) != wantRecords || took > min(outage+tasklog.LongestWait, c.UsageTimeout) {
+				t.Errorf("with an outage of %v: %d records after %v, want %d", outage, len(api.usage), took, wantRecords)
+			}
+		})
+	}
+}

@@ -62,6 +62,8 @@ type Record struct {
 type API struct {
 	URL     string `key:"url" flag:"api" was:"api.url" secret:"url" help:"URL of a control API, such as https://api.example/, whose streams are recorded if they ask for it"`
 	KeyFile string `key:"key_file" help:"file with the key of the agents; read again for each request"`
+
+	UsageTimeout time.Duration `key:"usage_timeout" help:"how long a stop waits for the API to take the rest of the session log, if that does not outlive the program; 0 = one attempt"`
 }
 
 // Key returns the key for the API.

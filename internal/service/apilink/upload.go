@@ -38,6 +38,7 @@ func (l *Link) uploadUsage(ctx context.Context) {
 	if file := l.service.SessionLog; file != "" {
 		_ = usageupload.Run(ctx, usageupload.Config{ // its only error is the end of ctx
 			File: file, OffsetFile: usageupload.OffsetFile(file), SendEnded: l.sendEnded, SendOpen: l.sendOpen, Failures: l.tasks,
+			StopTimeout: l.service.API.UsageTimeout,
 		})
 	}
 }

@@ -6,6 +6,7 @@ import (
 	"regexp"
 	"slices"
 	"strings"
+	"time"
 
 	"github.com/moqmesh/moqmesh/internal/config"
 	"github.com/moqmesh/moqmesh/internal/controlapi/apitypes"
@@ -24,6 +25,8 @@ type Config struct {
 type API struct {
 	URL     string `key:"url" flag:"api" secret:"url" help:"URL of the control API, such as https://api.example/; needs member.id"`
 	KeyFile string `key:"key_file" help:"file whose first line is the API's meter key; read again for each report"`
+
+	UsageTimeout time.Duration `key:"usage_timeout" help:"how long a stop waits for the API to take the rest of the session log, if that does not outlive the program; 0 = one attempt"`
 }
 
 var validID = regexp.MustCompile(`^[a-z0-9][a-z0-9-]{0,62}$`)

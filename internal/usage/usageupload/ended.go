@@ -30,14 +30,8 @@ type reporter struct {
 	failed int // consecutive failures
 }
 
-// FlushTimeout limits the last upload of a program that stops.
-const FlushTimeout = 3 * time.Second
-
-// run uploads records until ctx ends, and then those that are left.
+// run uploads records until ctx ends.
 func (r *reporter) run(ctx context.Context) error {
-	r.recall()
-	defer r.tail.close()
-	defer r.flush(ctx)
 	for {
 		wait := period
 		more, err := r.round(ctx)
@@ -52,19 +46,6 @@ func (r *reporter) run(ctx context.Context) error {
 		}
 		if !more && timing.Sleep(ctx, wait) != nil {
 			return context.Cause(ctx)
-		}
-	}
-}
-
-// flush uploads the rest of the log, which in a container may not outlive the program.
-func (r *reporter) flush(ctx context.Context) {
-	ctx, cancel := context.WithTimeout(context.WithoutCancel(ctx), FlushTimeout)
-	defer cancel()
-	for more := true; more; {
-		var err error
-		if more, err = r.round(ctx); err != nil {
-			r.log.Warn("usage not uploaded before the stop", "source", r.tail.name, "err", err)
-			return
 		}
 	}
 }
