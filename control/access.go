@@ -176,7 +176,11 @@ func (s gate) identify(r *http.Request, called call) (c caller, err error) {
 		return s.operator(key, called.needs())
 	case meterKey:
 		if ok = s.meters.Has(key); !ok && called.members {
-			return s.member(key)
+			c, err = s.member(key)
+			if called.removed && errors.Is(err, errRemoved) && mayUploadLastUsage(time.Now(), c.member) {
+				return c, nil
+			}
+			return c, err
 		}
 	case memberKey:
 		return s.member(key)

@@ -26,6 +26,7 @@ type call struct {
 	method, path string
 	who          credential
 	members      bool   // a relay that has joined may use its key in place of the meter key
+	removed      bool   // so may one that was removed; see [mayUploadLastUsage]
 	publishers   bool   // a publisher may use its token in place of a viewer's
 	role         Role   // of operators; "" = Read for GET, else Administer
 	name         string // operationId, and its label in metrics
@@ -154,9 +155,9 @@ func (s *Server) register(api huma.API) {
 	add(s, api, call{method: "POST", path: apitypes.UploadPath, who: meterKey, name: "service-upload", summary: "Upload the usage of a service, or the inventory of an archive", body: maxUploadBody}, s.uploads.upload)
 	add(s, api, call{method: "GET", path: "/v1/fleet/services", who: operatorKey, name: "list-services", summary: "List the ingests, archives, HLS servers and transcoders"}, s.services.listServices)
 	add(s, api, call{method: "DELETE", path: "/v1/fleet/services/{id}", who: operatorKey, role: Operate, name: "forget-service", summary: "Forget a service that is gone for good"}, s.services.forgetService)
-	add(s, api, call{method: "POST", path: "/v1/usage", who: meterKey, members: true, name: "add-usage", summary: "Upload records of ended sessions; duplicates are ignored",
+	add(s, api, call{method: "POST", path: "/v1/usage", who: meterKey, members: true, removed: true, name: "add-usage", summary: "Upload records of ended sessions; duplicates are ignored",
 		body: maxUsageBody, sent: reflect.TypeFor[usageReport]()}, s.usage.addUsage)
-	add(s, api, call{method: "POST", path: "/v1/usage/running", who: meterKey, members: true, name: "add-running-usage", summary: "Upload the totals of open sessions and links; what is known is ignored",
+	add(s, api, call{method: "POST", path: "/v1/usage/running", who: meterKey, members: true, removed: true, name: "add-running-usage", summary: "Upload the totals of open sessions and links; what is known is ignored",
 		body: maxRunningBody, sent: reflect.TypeFor[runningReport]()}, s.usage.addRunning)
 	add(s, api, call{method: "GET", path: "/v1/usage", who: ownerKey, name: "usage", summary: "Sum up the usage of an account within a period, as JSON or CSV",
 		csv: reflect.TypeFor[UsageDocumentBody]()}, s.usage.report)

@@ -244,6 +244,7 @@ func (s joinAPI) remove(ctx context.Context, in *memberPath) (*removal, error) {
 	case i < 0:
 		return nil, problem(http.StatusNotFound, "the fleet has no such relay")
 	}
+	out.WasSilent = slices.Contains(s.tracker.Silent(), in.ID)
 	if err := s.store.Remove(ctx, now(), in.ID); err != nil {
 		return nil, err
 	}

@@ -49,7 +49,7 @@ func newMetrics() *metrics {
 		webhookAttempts: prometheus.NewCounter(prometheus.CounterOpts{Name: prefix + "webhook_attempts_total", Help: "Attempts to deliver an event to the webhook of an account."}),
 		webhookFailures: prometheus.NewCounter(prometheus.CounterOpts{Name: prefix + "webhook_failures_total", Help: "Attempts to deliver an event to the webhook of an account that failed."}),
 		usageIgnored: prometheus.NewCounter(prometheus.CounterOpts{
-			Name: prefix + "usage_ignored_total", Help: "Reports of sessions that were not counted: older than usage_keep, or beyond the open sessions of one relay."}),
+			Name: prefix + "usage_ignored_total", Help: "Reports of sessions that were not counted: older than usage_keep, beyond the open sessions of one relay, or beyond what a removed relay may add."}),
 		evidenceRefused: prometheus.NewCounterVec(prometheus.CounterOpts{
 			Name: prefix + "evidence_refused_total", Help: "Measurements of streams and viewers that were not kept, by reason."}, []string{"reason"}),
 	}

@@ -56,6 +56,7 @@ type usageAPI struct {
 
 	writer *ledger.Writer
 	places atomic.Pointer[places]
+	last   lastUsage
 }
 
 // usageReport is what an agent uploads: lines of its relay's session log.
@@ -92,7 +93,7 @@ func (s *usageAPI) addUsage(ctx context.Context, in *rawBody) (*usageTaken, erro
 
 func (s *usageAPI) takeEnded(ctx context.Context, report usageReport) (*usageTaken, error) {
 	now, at, node := time.Now(), s.placesNow(), cutText(cmp.Or(report.FleetNode, report.Node, "unknown"))
-	region := s.regionOf(node)
+	region := s.regionOfCaller(ctx, node)
 	sessions := make([]ledger.Session, 0, len(report.Records))
 	for _, r := range report.Records {
 		v := ledger.OfRecord(r, now)
@@ -124,7 +125,7 @@ func (s *usageAPI) addRunning(ctx context.Context, in *rawBody) (*usageTaken, er
 
 func (s *usageAPI) takeRunning(ctx context.Context, report runningReport) (*usageTaken, error) {
 	now, at, node := time.Now(), s.placesNow(), cutText(cmp.Or(report.FleetNode, report.Node, "unknown"))
-	region := s.regionOf(node)
+	region := s.regionOfCaller(ctx, node)
 	sessions := make([]ledger.Session, len(report.Records))
 	for i, r := range report.Records {
 		v, kind := ledger.OfOpen(r, now), cmp.Or(sessionlog.Kind(r.Kind), sessionlog.Viewer)
@@ -132,7 +133,9 @@ func (s *usageAPI) takeRunning(ctx context.Context, report runningReport) (*usag
 		case sessionlog.Link:
 			v.Node, v.Peer = node, cutText(at.nodeAt(r.Peer))
 		case sessionlog.Publisher:
-			s.rates.Add(now, cutText(r.ID), cutText(r.TokenID), node, v.Last().Millis, v.Last().Received)
+			if m := callerOf(ctx).member; m == nil || !m.Removed {
+				s.rates.Add(now, cutText(r.ID), cutText(r.TokenID), node, v.Last().Millis, v.Last().Received)
+			}
 		}
 		sessions[i] = v
 	}
@@ -161,7 +164,9 @@ func cutText(text string) string { return wire.CutText(text, maxRecordText) }
 
 // take responds once the sessions of a report are stored.
 func (s *usageAPI) take(ctx context.Context, sessions []ledger.Session) (*usageTaken, error) {
+	allowance := s.last.allowance(time.Now(), callerOf(ctx).member)
 	for i, v := range sessions {
+		sessions[i].Allowance = allowance
 		if v.ID == "" || len(v.ID) > maxRecordText {
 			return nil, problem(http.StatusBadRequest, fmt.Sprintf("record %d has no id, or one of more than %d bytes", i+1, maxRecordText))
 		}
@@ -185,7 +190,10 @@ func (s *usageAPI) noteLoss(node, why string) {
 
 // booked tells of reports that were ignored.
 func (s *usageAPI) booked(o ledger.Outcome) {
-	s.ignored.Add(float64(o.TooOld + o.Full))
+	s.ignored.Add(float64(o.TooOld + o.Full + o.Excess))
+	if o.Excess > 0 {
+		s.noteLoss(o.Exceeded, "it has reported more since its removal than a removed relay may")
+	}
 	if o.TooOld > 0 {
 		s.warn(time.Now(), "old usage", "", "reports older than usage_keep ignored, since they may have been counted", "skipped", o.TooOld)
 	}
@@ -217,6 +225,14 @@ func (s *usageAPI) settle(ctx context.Context) error {
 // regionOf returns the region of a relay or a service; "" = unknown.
 func (s *usageAPI) regionOf(node string) string {
 	return cmp.Or(s.placesNow().regions[node], s.services.Region(node))
+}
+
+// regionOfCaller is regionOf for the sender of a report. One that was removed is in no fleet file that a new instance has seen.
+func (s *usageAPI) regionOfCaller(ctx context.Context, node string) string {
+	if m := callerOf(ctx).member; m != nil {
+		return cmp.Or(s.regionOf(node), m.Region)
+	}
+	return s.regionOf(node)
 }
 
 // maxPlaces is the size of an index at which the relays that have left are dropped from it.

@@ -78,6 +78,7 @@ func (m *machine) runMember(ctx context.Context) error {
 	m.record.Member.Removed = true
 	saved := m.folder.Save(m.record)
 	m.runner.Stop()
+	m.uploadLastUsage(ctx, *m.record.Member)
 	return errors.Join(ErrRemoved, saved, m.forgetKeys())
 }
 
@@ -146,6 +147,7 @@ func (m *machine) join(ctx context.Context) error {
 	got, err := m.askToJoin(ctx)
 	if statusOf(err) == http.StatusGone { // it was removed while it was off, and the ticket may be a new one
 		removed := err
+		m.uploadLastUsage(ctx, *m.member)
 		m.member.ID = ""
 		if err := errors.Join(m.folder.Save(m.record), m.forgetKeys()); err != nil {
 			return err

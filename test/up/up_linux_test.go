@@ -318,6 +318,10 @@ func TestJoinOnLoopback(t *testing.T) {
 	testproc.Eventually(t, "the member's token reads the stream", func() error {
 		return json.NewDecoder(strings.NewReader(golden.Read(t, frames))).Decode(new(any))
 	})
+	_, seen := testproc.ToFile(t, "viewer", server.watchAt(t, member.Relay))
+	testproc.Eventually(t, "a viewer stays at the member", func() error {
+		return json.NewDecoder(strings.NewReader(golden.Read(t, seen))).Decode(new(any))
+	})
 	testproc.Run(t, "remove", server.command(t, "fleet", "remove", member.Node))
 	for _, p := range []*testproc.Process{link, member.Process, nil} {
 		if p == nil {
@@ -327,6 +331,7 @@ func TestJoinOnLoopback(t *testing.T) {
 			t.Errorf("%s after the removal: %v, want the status 3", p.Name, err)
 		}
 	}
+	server.awaitViewerSessions(t, 2) // the second has ended with the member
 	member.fails(t, 3, "was removed", "up")
 	member.fails(t, 3, "wrong, used or expired", join...)
 	member.start(t, invite()...)

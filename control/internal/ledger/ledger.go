@@ -59,6 +59,8 @@ type Session struct {
 	Metered bool
 	// Record is set if the session has ended.
 	Record *Record
+	// Allowance limits what the report may add; nil = nothing does.
+	Allowance *Allowance
 }
 
 // Record has what is kept about an ended session besides its usage.

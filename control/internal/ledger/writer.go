@@ -21,6 +21,9 @@ type Outcome struct {
 	Added  int // records that were new
 	TooOld int // reports that were ignored, because they may have been counted before their records were deleted
 	Full   int // reports of open sessions that were ignored, because their relay has too many checkpoints
+	Excess int // reports that were ignored, because they exceed their [Allowance]
+	// Exceeded is the id of the last relay that sent such a report.
+	Exceeded string
 }
 
 const (

@@ -165,12 +165,17 @@ func (b *booking) checkpoint(s ledger.Session) (at ledger.Reading, known, ok boo
 	if b.ended[s.ID] {
 		return at, false, false
 	}
-	if at, known = b.runs[s.Run()][s.ID]; known {
-		return at, true, true
-	}
-	if b.forgotten.Valid && s.Last().At <= b.forgotten.V {
+	at, known = b.runs[s.Run()][s.ID]
+	switch {
+	case !known && b.forgotten.Valid && s.Last().At <= b.forgotten.V:
 		b.outcome.TooOld++
 		return at, false, false
+	case !s.Allowance.Take(at, !known, s):
+		b.outcome.Excess++
+		b.outcome.Exceeded = s.Allowance.Node
+		return at, known, false
+	case known:
+		return at, true, true
 	}
 	if s.Node == "" { // not a link
 		b.named[s.Scope], b.named[s.Stream] = true, true

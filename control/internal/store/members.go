@@ -27,6 +27,7 @@ type Member struct {
 	Certificate     string // describes a client certificate that it has reported; "" = none
 	Joined          time.Time
 	Removed         bool
+	RemovedAt       time.Time       // zero unless it was removed
 	Transit         bool            // whether it was invited to serve no viewers
 	Unreached       bool            // whether it has yet to be reached by another relay
 	Prices          apitypes.Prices // the prices of its region
@@ -41,11 +42,15 @@ func (s *Store) Members() Members { return Members{s.database} }
 func members(ctx context.Context, q querier) ([]Member, error) {
 	return list(ctx, q, func(scan func(...any) error) (m Member, err error) {
 		var joined int64
-		err = scan(&m.ID, &m.Region, &m.URL, &m.SecretHash, &m.PublicKey, &m.Certificate, &joined, &m.Removed, &m.Transit, &m.Unreached,
+		var removed sql.Null[int64]
+		err = scan(&m.ID, &m.Region, &m.URL, &m.SecretHash, &m.PublicKey, &m.Certificate, &joined, &removed, &m.Transit, &m.Unreached,
 			&m.Prices.BetweenRegions, &m.Prices.Viewers, &m.Prices.WithinRegion)
-		m.Joined = fromMs(joined)
+		m.Joined, m.Removed = fromMs(joined), removed.Valid
+		if m.Removed {
+			m.RemovedAt = fromMs(removed.V)
+		}
 		return m, err
-	}, `SELECT id, region, url, secret_hash, public_key, certificate, joined_ms, removed_ms IS NOT NULL, COALESCE(transit, 0) <> 0,
+	}, `SELECT id, region, url, secret_hash, public_key, certificate, joined_ms, removed_ms, COALESCE(transit, 0) <> 0,
 		COALESCE(unreached, 0) <> 0, between_regions, viewers, within_region FROM members LEFT JOIN region_prices USING (region) ORDER BY joined_ms, id`)
 }
 

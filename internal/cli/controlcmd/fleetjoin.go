@@ -88,6 +88,9 @@ func memberID(members []apitypes.Member, name string) string {
 
 func describeRemoval(v apitypes.Removal) string {
 	text := "Removed " + v.ID + ". Relays refuse its key from their next heartbeat on.\n"
+	if v.WasSilent {
+		text += "It was not reporting. Usage that it has not uploaded is billed only if it runs again within a day.\n"
+	}
 	if len(v.SilentRelays) > 0 {
 		text += "These relays are not reporting, and accept it until they do: " + strings.Join(v.SilentRelays, ", ") + ".\n"
 	}

@@ -70,5 +70,6 @@ type Removal struct {
 	Certificate  string   `json:"certificate,omitempty" doc:"its client certificate, which stays valid"`
 	OlderRelays  []string `json:"older_relays,omitempty" doc:"relays of 0.3.0 or older, which know nothing of members and go by certificates and shared tokens"`
 	SilentRelays []string `json:"silent_relays,omitempty" doc:"relays whose agents do not report; they accept the member until they do"`
+	WasSilent    bool     `json:"was_silent,omitempty" doc:"it was not reporting, so usage may be missing; that is billed if it uploads it within a day"`
 	InFile       bool     `json:"in_file,omitempty" doc:"the fleet file lists it too, so relays and publishers still connect to it"`
 }

@@ -5,10 +5,12 @@ package usageupload
 import (
 	"context"
 	"errors"
+	"net/http"
 	"time"
 
 	"golang.org/x/sync/errgroup"
 
+	"github.com/moqmesh/moqmesh/internal/controlapi"
 	"github.com/moqmesh/moqmesh/internal/tasklog"
 	"github.com/moqmesh/moqmesh/internal/timing"
 )
@@ -82,7 +84,8 @@ func (u uploads) finish(ctx context.Context, timeout time.Duration) error {
 	defer cancel()
 	for failed := 1; ; failed++ {
 		err := u.flush(ctx)
-		if err == nil || timeout == 0 {
+		refusal, _ := errors.AsType[controlapi.Problem](err)
+		if err == nil || timeout == 0 || refusal.Status == http.StatusGone { // the relay was removed too long ago
 			return err
 		}
 		u.ended.failures.Note("the stop waits for the API to take the usage", u.ended.tail.name, err)
