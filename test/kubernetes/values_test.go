@@ -154,6 +154,10 @@ func TestValuesRendered(t *testing.T) {
 	for _, tc := range []struct{ set, text, objects string }{
 		{"", `"path":"/ready/renewals"`, "StatefulSet/control"},
 		{"", "periodSeconds: 2, failureThreshold: 1800", "StatefulSet/archive"},
+		{"", `api.usage_timeout = "3600s"`, "ConfigMap/relay ConfigMap/hls"},
+		{"", "terminationGracePeriodSeconds: 3", "Deployment/hls StatefulSet/relay"},
+		{"fleet.members=true,fleet.usageWaitSeconds=null", `api.usage_timeout = "3600s"`, "ConfigMap/relay ConfigMap/hls"},
+		{"fleet.usageWaitSeconds=0", "terminationGracePeriodSeconds: 111", "StatefulSet/relay"},
 		{"", "serviceAccountName", ""},
 		{"archive.serviceAccountName=s3", `serviceAccountName: "s3"`, "StatefulSet/archive"},
 		{"hls.replicas=1", "index.own", ""},

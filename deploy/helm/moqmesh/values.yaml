@@ -46,6 +46,7 @@ fleet:
   domain: "" # the relay with the id ID is https://ID.DOMAIN:PORT/
   secret: "" # with the keys admin.key, meter.key, operator.key and store.url
   members: false # ingests, archive and HLS servers report to the control API; they are then StatefulSets
+  usageWaitSeconds: 3600 # how long a pod that is deleted stays while the control API does not take its last usage
   file: {} # the fleet file; the relays' URLs are filled in
 
 agent:

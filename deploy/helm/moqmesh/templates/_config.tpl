@@ -101,6 +101,7 @@ relay.toml: |
 meter.toml: |
   {{- include "moqmesh.toml" (dict "root" . "program" "agent" "own" (dict
     "api.url" (include "moqmesh.controlPods" . | fromJsonArray) "api.key_file" "/etc/moqmesh/keys/meter.key"
+    "api.usage_timeout" (print (include "moqmesh.usageWait" (list . "relay")) "s")
     "admin.url" (print "http://" $admin) "admin.key_file" "/etc/moqmesh/keys/admin.key"
     "auth.scope_file" $scope "cluster.coordinator_file" $coordinator "session_log.file" $log)) | trim | nindent 2 }}
 {{ include "moqmesh.scopeCheck" . }}
@@ -188,6 +189,7 @@ scope-check.toml: |
 {{- $v := get $values $name }}
 {{- $member := or $values.fleet.members (eq $name "transcode") }}
 {{- $log := "/var/lib/moqmesh/sessions.jsonl" }}
+{{- $usageTimeout := print (include "moqmesh.usageWait" .) "s" }}
 {{- $relays := list (printf "https://%s:%d/" (include "moqmesh.host" (list $root "relay")) (int $values.relay.port)) }}
 {{- $own := dict "internal.listen" "[::]:4492"
   "connect.tls.cert" "/etc/moqmesh/tls/internal/tls.crt" "connect.tls.key" "/etc/moqmesh/tls/internal/tls.key" }}
@@ -208,6 +210,7 @@ scope-check.toml: |
   {{- if $member }}
     {{- /* The pod's name replaces the id. */}}
     {{- $own = merge $own (dict "member.id" $name "api.url" (include "moqmesh.controlURL" $root) "api.key_file" "/etc/moqmesh/keys/meter.key") }}
+    {{- $_ := set $own "api.usage_timeout" $usageTimeout }}
   {{- end }}
 {{- end }}
 {{- $_ := set $own "connect.urls" (slice $relays 0 (min 16 (len $relays))) }}
@@ -236,6 +239,7 @@ scope-check.toml: |
 meter.toml: |
   api.url = {{ include "moqmesh.controlPods" $root }}
   api.key_file = "/etc/moqmesh/keys/meter.key"
+  api.usage_timeout = {{ quote $usageTimeout }}
   auth.scope_file = "/var/lib/moqmesh/scope.json"
   session_log.file = {{ quote $log }}
 {{ include "moqmesh.scopeCheck" $root }}

@@ -38,6 +38,13 @@ node's network, so it reaches the loopback of a pod with hostNetwork. */}}
 {{ if and (eq .Values.relay.kind "DaemonSet") (not .Values.relay.exposeInternal) }}127.0.0.1{{ end }}
 {{- end }}
 
+{{/* moqmesh.usageWait is how many seconds a pod of a component waits at its end for the control API to take the session
+log, which goes with its emptyDir. The archive's is on its volume. The values of an earlier release lack the key. */}}
+{{- define "moqmesh.usageWait" -}}
+{{- $fleet := (first .).Values.fleet -}}
+{{ if and $fleet.enabled (has (last .) (list "relay" "hls" "transcode")) }}{{ dig "usageWaitSeconds" 3600 $fleet | int }}{{ else }}0{{ end }}
+{{- end }}
+
 {{/* moqmesh.pod is the start of a pod template, up to the common fields of its spec. .stopSeconds is how long the
 program may take after SIGTERM. A change of .config replaces the pods. */}}
 {{- define "moqmesh.pod" -}}
@@ -48,7 +55,7 @@ metadata:
   annotations:
     {{- merge (dict "checksum/config" (sha256sum .config)) $v.podAnnotations | toYaml | nindent 4 }}
 spec:
-  terminationGracePeriodSeconds: {{ add .root.Values.preStopSeconds .stopSeconds 10 }}
+  terminationGracePeriodSeconds: {{ add .root.Values.preStopSeconds .stopSeconds (include "moqmesh.usageWait" (list .root .component)) 10 }}
   {{- with $v.serviceAccountName }}
   serviceAccountName: {{ quote . }}
   {{- end }}
