@@ -98,6 +98,9 @@ func checkWorkload(t *testing.T, n namespace, w workload) {
 		}
 		return limit == 1 && selects(b.Spec.Selector.MatchLabels, p.Metadata.Labels)
 	}), "a disruption budget")
+	if !p.Spec.HostNetwork {
+		checkPolicies(t, n, p)
+	}
 	if main.Name != "relay" {
 		return
 	}
@@ -112,6 +115,26 @@ func checkWorkload(t *testing.T, n namespace, w workload) {
 	}
 	expect(has(`internal.listen = "`+listens+":") && main.LivenessProbe.TCPSocket.Host == probed && main.ReadinessProbe.HTTPGet.Host == probed,
 		"the internal listener and the probes at "+listens)
+}
+
+// checkPolicies checks that other pods reach all ports of a pod but the internal one.
+func checkPolicies(t *testing.T, n namespace, p podTemplate) {
+	t.Helper()
+	all := slices.DeleteFunc(list[networkPolicy](t, n, "networking.k8s.io/v1", "networkpolicies"), func(policy networkPolicy) bool {
+		return !selects(policy.Spec.PodSelector.MatchLabels, p.Metadata.Labels)
+	})
+	main := p.Spec.Containers[0]
+	for _, port := range main.Ports {
+		open := len(all) == 0
+		for _, policy := range all {
+			for _, rule := range policy.Spec.Ingress {
+				open = open || len(rule.Ports) == 0 || slices.Contains(rule.Ports, policyPort{port.ContainerPort, port.Protocol})
+			}
+		}
+		if open != (port.Name != "internal") {
+			t.Errorf("%s: other pods reach the port %s = %v", main.Name, port.Name, open)
+		}
+	}
 }
 
 func checkRelayServices(t *testing.T, n namespace, kind string) {

@@ -99,6 +99,18 @@ type budget struct {
 	}
 }
 
+type networkPolicy struct {
+	Spec struct {
+		PodSelector struct{ MatchLabels map[string]string }
+		Ingress     []struct{ Ports []policyPort }
+	}
+}
+
+type policyPort struct {
+	Port     int
+	Protocol string
+}
+
 // selects reports whether labels have all that a selector asks for.
 func selects(selector, labels map[string]string) bool {
 	for k, v := range selector {

@@ -148,6 +148,8 @@ func TestValuesRendered(t *testing.T) {
 		camera   = "ingest.cameraSecret=,ingest.replicas=2,ingest.config.pull[0]=door=rtsp://camera.example/"
 		onDemand = "ingest.cameraSecret=,ingest.config.pull_on_demand[0]=door=rtsp://camera.example/"
 		secret   = "ingest.cameraSecret=cameras"
+		scraper  = "networkPolicy.scrapers[0].podSelector.matchLabels.app=prometheus"
+		policies = "NetworkPolicy/control NetworkPolicy/ingest NetworkPolicy/puller NetworkPolicy/relay NetworkPolicy/archive NetworkPolicy/hls"
 	)
 	values := writeJSON(t, fleetValues("StatefulSet"))
 	header := regexp.MustCompile(`kind: (\w+)\nmetadata:\n  name: live-(.*)`)
@@ -158,6 +160,11 @@ func TestValuesRendered(t *testing.T) {
 		{"", "terminationGracePeriodSeconds: 3", "Deployment/hls StatefulSet/relay"},
 		{"fleet.members=true,fleet.usageWaitSeconds=null", `api.usage_timeout = "3600s"`, "ConfigMap/relay ConfigMap/hls"},
 		{"fleet.usageWaitSeconds=0", "terminationGracePeriodSeconds: 111", "StatefulSet/relay"},
+		{"", `"port":"internal","protocol"`, ""},
+		{scraper, `{"from":[{"podSelector":{"matchLabels":{"app":"prometheus"}}}],"ports":[{"port":"internal","protocol":"TCP"}]}`, policies},
+		{"networkPolicy.openPorts[0].port=8889", `{"port":8889}`, policies},
+		{"networkPolicy=null", "policyTypes", policies},
+		{"networkPolicy.enabled=false", "policyTypes", ""},
 		{"", "serviceAccountName", ""},
 		{"archive.serviceAccountName=s3", `serviceAccountName: "s3"`, "StatefulSet/archive"},
 		{"hls.replicas=1", "index.own", ""},
@@ -170,7 +177,7 @@ func TestValuesRendered(t *testing.T) {
 		{camera, "replicas: 1\n  strategy: { type: Recreate }", "Deployment/puller"},
 		{onDemand, "camera.example", "ConfigMap/puller"},
 		{secret, `secretRef: { name: "cameras" }`, "Deployment/puller"},
-		{secret, "component: puller", "PodDisruptionBudget/puller ConfigMap/puller Deployment/puller"},
+		{secret, "component: puller", "NetworkPolicy/puller PodDisruptionBudget/puller ConfigMap/puller Deployment/puller"},
 	} {
 		out, err := helm(t, os.DevNull, "template", "live", chart, "--values", values, "--set", tc.set)
 		var objects []string

@@ -17,6 +17,12 @@ tls:
 # Time between the start of a pod's termination and its SIGTERM, in which load balancers and DNS can drop it.
 preStopSeconds: 5
 
+# The ports for probes and metrics also show viewers' addresses and the names of streams, and ask for no credential.
+networkPolicy:
+  enabled: true # other pods reach only the ports that the chart opens for clients
+  scrapers: [] # who reaches the others too, as in a NetworkPolicy's "from": [{namespaceSelector: {…}, podSelector: {…}}]
+  openPorts: [] # further ports for everybody, if a config opens some: [{port: 8889, protocol: UDP}]
+
 relay:
   # DaemonSet: one relay on each selected node, in the node's network.
   # StatefulSet: relay.replicas pods, each behind a load balancer of its own.

@@ -175,6 +175,29 @@ spec:
       {{- include "moqmesh.selector" (initial .) | nindent 6 }}
 {{- end }}
 
+{{/* moqmesh.policy is the NetworkPolicy of a component, as a document of its own. It takes the component, and the ports that
+everybody may reach. Probes need no rule, since a node always reaches its pods. The values of an earlier release lack the table. */}}
+{{- define "moqmesh.policy" -}}
+{{- $v := (first .).Values.networkPolicy | default dict }}
+{{- if dig "enabled" true $v }}
+{{- /* A rule without ports, or without peers, would allow all of them. */}}
+{{- $rules := list }}
+{{- with concat (last .) ($v.openPorts | default list) }}{{ $rules = append $rules (dict "ports" .) }}{{ end }}
+{{- with $v.scrapers }}{{ $rules = append $rules (dict "from" . "ports" (list (dict "port" "internal" "protocol" "TCP"))) }}{{ end }}
+---
+apiVersion: networking.k8s.io/v1
+kind: NetworkPolicy
+metadata:
+  {{- include "moqmesh.metadata" (append (initial .) (index . 1)) | nindent 2 }}
+spec:
+  podSelector:
+    matchLabels:
+      {{- include "moqmesh.selector" (initial .) | nindent 6 }}
+  policyTypes: [Ingress]
+  ingress: {{ toJson $rules }}
+{{- end }}
+{{- end }}
+
 {{/* moqmesh.memberSet has the fields of a StatefulSet of members. It takes the component of their Service. A member
 has the name of its pod, so the pods of a Deployment would be reported as down after each update. */}}
 {{- define "moqmesh.memberSet" -}}

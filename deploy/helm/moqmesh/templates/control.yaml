@@ -47,6 +47,7 @@ spec:
         {{- include "moqmesh.secretVolume" (list "keys" .Values.fleet.secret "meter.key" "operator.key" "store.url") | nindent 8 }}
 ---
 {{ include "moqmesh.budget" (list . "control" "maxUnavailable: 1") }}
+{{- include "moqmesh.policy" (list . "control" (list (dict "port" (int $v.port) "protocol" "TCP"))) }}
 ---
 apiVersion: v1
 kind: Service

@@ -82,6 +82,9 @@ spec:
         {{- end }}
 ---
 {{ include "moqmesh.budget" (list . $name "maxUnavailable: 1") }}
+{{- $open := list }}
+{{- range $ports }}{{ $open = append $open (omit . "name") }}{{ end }}
+{{- include "moqmesh.policy" (list . $name $open) }}
 {{- end }}
 {{- end }}
 ---

@@ -87,6 +87,8 @@ spec:
     - { name: quic, port: {{ int $v.port }}, targetPort: quic, protocol: UDP }
     - { name: https, port: {{ int $v.port }}, targetPort: https, protocol: TCP }
 {{- if not $daemon }}
+{{- /* No policy applies to a pod in the node's network; see moqmesh.probeHost. */}}
+{{- include "moqmesh.policy" (list . "relay" (list (dict "port" (int $v.port) "protocol" "UDP") (dict "port" (int $v.port) "protocol" "TCP"))) }}
 {{- range until (int $v.replicas) }}
 {{- $pod := printf "%s-relay-%d" $.Release.Name . }}
 ---

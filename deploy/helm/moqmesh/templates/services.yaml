@@ -92,6 +92,9 @@ spec:
         {{- end }}
 ---
 {{ include "moqmesh.budget" (list $ $name "maxUnavailable: 1") }}
+{{- $open := list }}
+{{- with $v.port }}{{ $open = list (dict "port" (int .) "protocol" "TCP") }}{{ end }}
+{{- include "moqmesh.policy" (list $ $name $open) }}
 {{- if $archive }}
 ---
 apiVersion: v1
