@@ -4,13 +4,11 @@ import (
 	"bytes"
 	"context"
 	"encoding/json"
-	"strings"
 	"time"
 
 	"github.com/moqmesh/moqmesh/archive/internal/catalog"
 	"github.com/moqmesh/moqmesh/archive/internal/store"
 	"github.com/moqmesh/moqmesh/internal/media/timeline"
-	"github.com/moqmesh/moqmesh/internal/transcoded"
 	"github.com/moqmesh/moqmesh/media"
 	"github.com/moqmesh/moqmesh/moq"
 )
@@ -79,7 +77,7 @@ func (s *source) describe(ctx context.Context, before catalog.Replay) catalog.Re
 		if catalog.IsData(format) && e.Groups > 0 {
 			now.Data[t.Name] = format
 		}
-		now.HasAAC = now.HasAAC || e.Groups > 0 && strings.HasSuffix(t.Name, transcoded.RecordedSuffix)
+		now.HasAAC = now.HasAAC || e.Groups > 0 && isAAC(t.Name)
 		if format.Kind == "" || e.Groups == 0 {
 			continue
 		}

@@ -4,11 +4,13 @@ import (
 	"context"
 	"math"
 	"slices"
+	"strings"
 	"time"
 
 	"github.com/moqmesh/moqmesh/archive/internal/catalog"
 	"github.com/moqmesh/moqmesh/archive/internal/store"
 	"github.com/moqmesh/moqmesh/internal/media/timeline"
+	"github.com/moqmesh/moqmesh/internal/transcoded"
 )
 
 // A run also has what its publisher sent as a standby, which was never on the air. This file keeps that out of the replays that
@@ -102,6 +104,23 @@ func (s *source) aired(ctx context.Context, t *store.Track, groups []store.Group
 	}
 	stretches := s.onAirUpTo(ctx, t, t.Time(groups[len(groups)-1].Timestamp))
 	return slices.DeleteFunc(groups, func(g store.Group) bool { return !stretches.has(t.Time(g.Timestamp)) })
+}
+
+// isAAC reports whether a track is a transcoder's AAC of another.
+func isAAC(track string) bool { return strings.HasSuffix(track, transcoded.RecordedSuffix) }
+
+// originalAired reports whether the group of audio that a group of AAC was made from was on the air. The two have the same number,
+// but their timestamps can count on different clocks.
+func (s *source) originalAired(ctx context.Context, aac *store.Track, group uint64) bool {
+	t := s.run.Track(strings.TrimSuffix(aac.Name, transcoded.RecordedSuffix))
+	if t == nil {
+		return false
+	}
+	for first, err := range t.FramesWithin(ctx, group, 0, s.awaitRead) {
+		at := t.Time(first.Timestamp)
+		return err == nil && s.onAirUpTo(ctx, t, at).has(at)
+	}
+	return false
 }
 
 // start returns the timestamp at which the replay of a track begins.

@@ -66,7 +66,7 @@ func (s *source) find(key moq.TrackKey) (feed, moq.TrackInfo) {
 		return s.feedCatalog, generated
 	case key.Name == timeline.Track:
 		return s.feedSpans, generated
-	case isTimeline && s.run.Track(described) != nil:
+	case isTimeline && !isAAC(described) && s.run.Track(described) != nil:
 		return (&groupList{source: s, track: s.run.Track(described)}).feed, generated
 	case s.run.Track(key.Name) != nil:
 		t := s.run.Track(key.Name)
@@ -180,6 +180,14 @@ func (s *source) awaitRead(ctx context.Context, bytes int64) (release func(), er
 
 // copyGroup writes a recorded group from a frame on, and ends it.
 func (s *source) copyGroup(ctx context.Context, t *store.Track, g *moq.GroupWriter, from int) {
+	if isAAC(t.Name) && !s.whole && !s.originalAired(ctx, t, g.Sequence()) {
+		if ctx.Err() != nil {
+			g.Abort(moq.ErrCancelled)
+		} else {
+			g.Abort(moq.ErrNotFound)
+		}
+		return
+	}
 	checked := false
 	for f, err := range t.FramesWithin(ctx, g.Sequence(), from, s.awaitRead) {
 		if at := t.Time(f.Timestamp); err == nil && !checked && !s.onAirUpTo(ctx, t, at).has(at) {

@@ -7,8 +7,27 @@ import (
 	"testing/synctest"
 	"time"
 
+	"github.com/moqmesh/moqmesh/archive/internal/store"
 	"github.com/moqmesh/moqmesh/internal/replay"
+	"github.com/moqmesh/moqmesh/internal/transcoded"
+	"github.com/moqmesh/moqmesh/moq"
 )
+
+const aacTrack = "data" + transcoded.RecordedSuffix
+
+// recordAAC stores a transcoder's groups for the first of a run. Their timestamps are those within the source's frames, which can
+// count on another clock than the source's track.
+func recordAAC(t *testing.T, run *store.Run, groups uint64) {
+	w, err := run.Record(aacTrack, moq.TrackInfo{Timescale: 1})
+	check(t, err)
+	for group := range groups {
+		_, _, err := w.Resume(t.Context(), group)
+		check(t, err)
+		check(t, w.Append(group, moq.Frame{Timestamp: 500 + group, Payload: []byte("aac")}))
+		check(t, w.Finish(group, true))
+		w.Leave(group)
+	}
+}
 
 // The standby sends for 19 s before it is on the air for 7 s.
 func TestWhatAStandbySentIsOnlyTheOwners(t *testing.T) {
@@ -20,6 +39,8 @@ func TestWhatAStandbySentIsOnlyTheOwners(t *testing.T) {
 		sending.Go(func() { standby.send(26 * time.Second) })
 		time.Sleep(19_100 * time.Millisecond)
 		r.origin.Publish("cam", standby.broadcast)
+		time.Sleep(3 * time.Second)
+		recordAAC(t, r.store.Run("cam", "b"), 22)
 		sending.Wait()
 		standby.end()
 		time.Sleep(10 * time.Second)
@@ -29,6 +50,11 @@ func TestWhatAStandbySentIsOnlyTheOwners(t *testing.T) {
 		}
 		if missing := r.missing(replay.Path("cam", "b"), standby, 0, 26); len(missing) != 18 || missing[17] != 17 {
 			t.Errorf("the replay lacks the groups %v, want those below 18", missing)
+		}
+		for group := range uint64(22) {
+			if served := r.fetch(replay.Path("cam", "b"), aacTrack, group) != nil; served != (group >= 18) {
+				t.Errorf("the replay has group %d of the AAC: %t", group, served)
+			}
 		}
 		if status := r.call("GET", "/clip/cam?run=b&off_air=1").Code; status != http.StatusForbidden {
 			t.Errorf("anybody who asks for what was not on the air gets %d", status)
