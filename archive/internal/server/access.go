@@ -121,9 +121,9 @@ func (s *Server) mayRead(grant auth.Grant, run *store.Run) bool {
 	return owner.ID == tokenid.Stream(grant.TokenID) && (hasName || owner.Began != 0)
 }
 
-// guard returns a context for a download, which ends when its token is revoked or no longer reaches a part. Expiry does not end it: a long file can take more
-// time than a viewer's token has.
-func (s *Server) guard(r *http.Request, grant auth.Grant, parts []clip.Part) (_ context.Context, stop func()) {
+// guard returns a context for a download, which ends when its token is revoked or no longer reaches a run of its sources. Expiry does not
+// end it: a long file can take more time than a viewer's token has.
+func (s *Server) guard(r *http.Request, grant auth.Grant, sources []clip.Source) (_ context.Context, stop func()) {
 	grant.Expires = time.Time{}
 	return s.gate.Guard(r.Context(), httpgate.Unbounded(grant), func() bool {
 		if grant.Scope == "" { // no scope file closes it, but its key can be removed
@@ -131,7 +131,8 @@ func (s *Server) guard(r *http.Request, grant auth.Grant, parts []clip.Part) (_ 
 			no, refused := errors.AsType[*auth.Refusal](err)
 			return refused && no.Code == string(token.UnknownKey)
 		}
-		return slices.ContainsFunc(parts, func(p clip.Part) bool { return s.gate.Hides(grant, p.Run.Broadcast, p.Run.ID) })
+		hidden := func(run *store.Run) bool { return s.gate.Hides(grant, run.Broadcast, run.ID) }
+		return slices.ContainsFunc(sources, func(source clip.Source) bool { return source.Has(hidden) })
 	})
 }
 

@@ -69,6 +69,9 @@ func parseClipQuery(raw string) (q clipQuery, err error) {
 	return q, nil
 }
 
+// wantsAllFiles reports whether the answer goes on beyond the first file.
+func (q clipQuery) wantsAllFiles() bool { return q.list || q.download && !q.single }
+
 // sources returns what a query is about: the run or timeline that it names, the timelines from a date on, or else the newest. Our
 // links add "later" for those that follow the named one.
 func (q clipQuery) sources(runs []*store.Run) (all []clip.Source) {
@@ -225,7 +228,11 @@ func (s *Server) clip(w http.ResponseWriter, r *http.Request) {
 		return
 	}
 	_ = http.NewResponseController(w).SetWriteDeadline(time.Time{}) // cutting can take minutes
-	ctx, stop := s.guard(r, grant, parts)
+	sent := sources[:1]
+	if q.wantsAllFiles() {
+		sent = sources
+	}
+	ctx, stop := s.guard(r, grant, sent)
 	defer stop()
 	d, err := s.clips.download(ctx, parts)
 	_ = http.NewResponseController(w).SetWriteDeadline(time.Now().Add(requestTimeout))
@@ -234,7 +241,7 @@ func (s *Server) clip(w http.ResponseWriter, r *http.Request) {
 		return
 	}
 	c := d.entry.clip
-	if q.list || q.download && !q.single && q.next(sources, c) != "" {
+	if q.list || q.wantsAllFiles() && q.next(sources, c) != "" {
 		s.sendFiles(ctx, w, r, grant, &clipFile{q, sources, granted, d})
 		return
 	}
