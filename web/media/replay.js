@@ -46,6 +46,7 @@ export class Replay {
   #over = new AbortController(); // of the connection
   #timelines = /** @type {Map<string, Timeline>} */ (new Map());
   #indexes = /** @type {Map<string, DataIndex>} */ (new Map()); // by data track
+  #pages = /** @type {Map<number, import("./spans.js").Span[] | undefined>} */ (new Map()); // of the listing; undefined: it has not come
   #awaited = /** @type {Set<object>} */ (new Set()); // groups of which frames are due
   #run;
   #clock;
@@ -73,6 +74,7 @@ export class Replay {
     this.#follow("catalog.json", (catalog) => this.#describe(catalog));
     for (const [name, timeline] of this.#timelines) this.#follow(name, (records, whole) => timeline.add(records, whole));
     this.#indexes.clear();
+    this.#pages.clear();
   }
 
   /** When the newest group begins, of the timelines that are followed; -Infinity: unknown. */
@@ -97,6 +99,16 @@ export class Replay {
     this.#timelines.set(name, timeline);
     if (!known) this.#follow(name, (records, whole) => timeline.add(records, whole));
     return timeline;
+  }
+
+  /** The spans of a page of the listing, which is followed from the first call on; undefined: it has not come. @param {number} number */
+  page(number) {
+    if (!this.#pages.has(number)) {
+      const take = (/** @type {unknown} */ json) => this.#pages.set(number, readListing(json)?.spans ?? []);
+      this.#pages.set(number, undefined);
+      this.#follow(`timeline.json.${number}`, take, () => this.#pages.set(number, this.#pages.get(number) ?? []));
+    }
+    return this.#pages.get(number);
   }
 
   /** A data track's timeline, which is followed from the first call on, until the connection changes.

@@ -2,7 +2,7 @@
 // open only the few replays that this takes. Times are in milliseconds.
 
 import { Replay } from "../media/replay.js";
-import { wholeRun } from "../media/spans.js";
+import { AllSpans, wholeRun } from "../media/spans.js";
 
 /** How long a run that is no longer announced stays in the timeline. An archive announces it anew when it comes back on the air. */
 const GRACE = 2000;
@@ -20,6 +20,7 @@ export class Recordings {
   /** What can be played, in order, without what retention is known to have deleted. @type {Span[]} */
   spans = [];
   #listing = /** @type {Listing | null} */ (null);
+  #all = new AllSpans(); // of the listing's timeline
   #replays = /** @type {Map<string, Replay>} */ (new Map());
   #needed = /** @type {Set<string>} */ (new Set()); // of those, since the last update began
   #known = /** @type {Map<string, { seen: number, start: number }>} */ (new Map()); // of listed runs: when announced, and the oldest timestamp
@@ -58,7 +59,7 @@ export class Recordings {
 
   /** A span as it is listed now; undefined: it no longer is. @param {Span} span */
   listed({ number }) {
-    return this.#listing?.spans.find((span) => span.number === number);
+    return this.#all.spans.find((span) => span.number === number);
   }
 
   /** @param {number} now @param {{ pinned: string, live: string, playing: Span | null }} viewer pinned: the run that the page asks
@@ -69,6 +70,8 @@ export class Recordings {
     const listing = this.head ? this.replay(this.head).listing : undefined;
     if (playing) this.#listing = [listing, this.replay(playing.run).listing].find((other) => other?.id === this.id) ?? this.#listing;
     else this.#listing = pinned || listing === null ? wholeRun(this.head) : listing ?? null;
+    const source = [...this.#needed].map((run) => this.replay(run)).find((replay) => replay.listing === this.#listing);
+    this.#all.update(this.#listing, (number) => source?.page(number));
     this.#review(now, playing);
     for (const span of [this.spans[0], this.spans.at(-1), playing && this.after(playing)]) if (span) this.replay(span.run);
     for (const [run, replay] of this.#replays) if (!this.#needed.has(run) && this.#replays.delete(run)) replay.connection = null;
@@ -96,7 +99,7 @@ export class Recordings {
   /** Sets the spans. While nothing is announced the relay or the archive is away, and they stay.
    * @param {number} now @param {Span | null} playing */
   #review(now, playing) {
-    const listed = this.#listing?.spans ?? [], before = this.#known;
+    const listed = this.#all.spans, before = this.#known;
     this.#known = new Map();
     this.spans = listed.flatMap((span) => {
       const known = before.get(span.run) ?? { seen: -Infinity, start: -Infinity }, tracks = this.#replays.get(span.run)?.tracks ?? [];

@@ -155,7 +155,9 @@ class FakeArchive {
       position += to - from;
       return span;
     });
-    this.listing = json({ id: "t", newest: all.at(-1).run, spans: [null, ...all.filter(({ run }) => run !== deleted)] });
+    const pages = Array.from({ length: Math.max(Math.ceil((all.length - 100) / 100), 0) }, (_, number) => ({ number }));
+    this.pages = pages.map(({ number }) => json({ id: "t", spans: all.slice(100 * number, 100 * number + 100) }));
+    this.listing = json({ id: "t", newest: all.at(-1).run, spans: [null, ...all.filter(({ run }) => run !== deleted).slice(-100)], pages });
     for (const track of this.#listings) track.push(feed([this.listing], { sequence: ++this.#version }));
   }
 
@@ -163,6 +165,7 @@ class FakeArchive {
   fetch(path, ...rest) { return this.runs[/r\d/.exec(path)[0]].fetch(path, ...rest); }
 
   async subscribe(path, name, options) {
+    if (name.startsWith("timeline.json.")) return feed([feed([this.pages[name.split(".")[2]]], { sequence: 0 })]);
     if (name !== "timeline.json") return this.runs[/r\d/.exec(path)[0]].subscribe(path, name, options);
     this.#listings.push(feed([feed([this.listing], { sequence: 0 })]));
     return this.#listings.at(-1);
@@ -739,6 +742,21 @@ for (const [what, recording, facts, length, video] of [
     assert.deepEqual(new Set(states.slice(states.indexOf("finished"))), new Set(["finished"]));
   });
 }
+
+test("the seek bar has the spans before the last hundred, also while more come", async () => {
+  const turns = (count) => Array.from({ length: count }, (_, i) => [`r${1 + (i % 2)}`, i, i + 1]);
+  const runs = { r1: { tracks: { video: [0, 199] } }, r2: { tracks: { video: [0, 199] } } };
+  const { rewind, session, engine, pass } = await watching({ runs, spans: turns(199) }, { waits: true });
+  await pass(500);
+  rewind.seek(0);
+  await pass(1500);
+  assert.deepEqual([rewind.seekable, engine.video[0]], [[0, 199], 0]);
+  rewind.seek(100.5);
+  session.list(turns(250));
+  await pass(1000);
+  assert.deepEqual(rewind.seekable, [0, 250]);
+  near(rewind.currentTime, 101, 0.6);
+});
 
 test("a live viewer seeks into an earlier run, and moves on when that is deleted", async () => {
   const spans = [["r1", 0, 30], ["r2", 50, 150], ["r1", 120]];

@@ -3,7 +3,7 @@ package replays
 import (
 	"bytes"
 	"context"
-	"encoding/json"
+	"slices"
 	"time"
 
 	"github.com/moqmesh/moqmesh/archive/internal/catalog"
@@ -25,22 +25,25 @@ func (s *source) feedCatalog(ctx context.Context, w *moq.TrackWriter) error {
 	})
 }
 
-// feedSpans writes the timeline that the run belongs to.
-func (s *source) feedSpans(ctx context.Context, w *moq.TrackWriter) error {
+// feedSpans returns the feed of the timeline that the run belongs to, or of one of its pages; nil = of the newest spans.
+func (s *source) feedSpans(page *timeline.Page) feed {
 	const period = 10 * time.Second // for runs that are deleted, which readers notice anyway
-	return s.feedVersions(ctx, w, period, false, func() ([]byte, error) {
-		t := timeline.Timeline{ID: s.run.TimelineID(), Newest: s.run.ID, Spans: []timeline.Span{}}
-		if newest := s.store.Run(s.run.Broadcast, ""); newest != nil && !s.withheld(newest) {
-			t.Newest = newest.ID
-		}
-		spans := s.store.Timeline(s.run.Broadcast, t.ID)
-		for _, span := range spans[max(len(spans)-timeline.MaxSpans, 0):] {
-			if run := s.store.Run(s.run.Broadcast, span.Run); run != nil && !s.withheld(run) {
-				t.Spans = append(t.Spans, span)
+	return func(ctx context.Context, w *moq.TrackWriter) error {
+		return s.feedVersions(ctx, w, period, false, func() ([]byte, error) {
+			t := timeline.Timeline{ID: s.run.TimelineID(), Newest: s.run.ID}
+			if newest := s.store.Run(s.run.Broadcast, ""); page == nil && newest != nil && !s.withheld(newest) {
+				t.Newest = newest.ID
 			}
-		}
-		return json.Marshal(t)
-	})
+			t.Spans = slices.DeleteFunc(s.store.Timeline(s.run.Broadcast, t.ID), func(span timeline.Span) bool {
+				if page != nil && !page.Has(span) {
+					return true
+				}
+				run := s.store.Run(s.run.Broadcast, span.Run)
+				return run == nil || s.withheld(run)
+			})
+			return t.Encode(s.run.ID)
+		})
+	}
 }
 
 // feedVersions writes a group for each version of a document about the run. It looks when the run changes, and once a period.

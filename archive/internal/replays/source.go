@@ -60,12 +60,15 @@ type feed func(ctx context.Context, w *moq.TrackWriter) error
 func (s *source) find(key moq.TrackKey) (feed, moq.TrackInfo) {
 	generated := moq.TrackInfo{Priority: 100, Timescale: 1000} // as urgent as the catalogs of our publishers
 	described, isTimeline := strings.CutSuffix(key.Name, replay.Timeline(""))
+	page, isPage := timeline.ParsePage(key.Name)
 	switch {
 	case key.Suffix != "":
 	case key.Name == media.HangCatalog || key.Name == media.MSFCatalog && s.run.Catalogs().MSF != nil:
 		return s.feedCatalog, generated
 	case key.Name == timeline.Track:
-		return s.feedSpans, generated
+		return s.feedSpans(nil), generated
+	case isPage:
+		return s.feedSpans(&page), generated
 	case isTimeline && !isAAC(described) && s.run.Track(described) != nil:
 		return (&groupList{source: s, track: s.run.Track(described)}).feed, generated
 	case s.run.Track(key.Name) != nil:

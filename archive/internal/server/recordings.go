@@ -13,7 +13,6 @@ import (
 	"github.com/moqmesh/moqmesh/archive/internal/replays"
 	"github.com/moqmesh/moqmesh/archive/internal/store"
 	"github.com/moqmesh/moqmesh/internal/controlapi/apitypes"
-	"github.com/moqmesh/moqmesh/internal/media/timeline"
 	"github.com/moqmesh/moqmesh/internal/replay"
 	"github.com/moqmesh/moqmesh/internal/service/httpgate"
 	"github.com/moqmesh/moqmesh/internal/service/httpserve"
@@ -138,6 +137,9 @@ func describe(run *store.Run) apitypes.Recording {
 	return entry
 }
 
+// maxOpenedRuns bounds the runs of a timeline that one request opens, which leaves room for the account's other shows.
+const maxOpenedRuns = replays.MaxEnded / 2
+
 // open has a run announced at the relays, or all runs of a timeline, by default the newest.
 func (s *Server) open(w http.ResponseWriter, r *http.Request) {
 	broadcast, grant, within, ok := s.authoriseOpen(w, r)
@@ -162,7 +164,7 @@ func (s *Server) open(w http.ResponseWriter, r *http.Request) {
 		return
 	}
 	runs = slices.DeleteFunc(runs, func(other *store.Run) bool { return other == run || other.TimelineID() != run.TimelineID() })
-	for _, earlier := range runs[max(len(runs)-timeline.MaxSpans, 0):] {
+	for _, earlier := range runs[max(len(runs)-maxOpenedRuns, 0):] {
 		_, _ = s.replays.Open(earlier) // a refusal is counted, and players skip the run
 	}
 	answer(w, apitypes.OpenRecording{Path: path, Run: run.ID})

@@ -9,7 +9,7 @@ import (
 )
 
 // maxSpans bounds the spans of a run; the oldest are forgotten.
-const maxSpans = 1000
+const maxSpans = timeline.MaxRunSpans
 
 // TimelineID names the timeline that the run joined last. A run that never joined one, as in 0.3.0, is a timeline of its own.
 func (r *Run) TimelineID() string { return cmp.Or(r.snapshot().Timeline, r.ID) }

@@ -64,6 +64,9 @@ func (r *Recording) answerVariants(ctx context.Context, q message.Request, open 
 	} else if q.Timeline {
 		base = "../"
 	}
+	if err == nil && q.Timeline {
+		t, err = r.spansAround(ctx, t, q.At)
+	}
 	if err != nil {
 		return message.Response{}, err
 	}
@@ -231,6 +234,9 @@ func (r *Recording) readEdition(ctx context.Context, q message.Request, open Ope
 // spansOf returns the spans that the playlist of a request lists, and whether no more will follow.
 func (r *Recording) spansOf(ctx context.Context, q message.Request) (spans []timeline.Span, ended bool, err error) {
 	t, err := r.awaitTimeline(ctx)
+	if err == nil && q.Timeline && q.Finished {
+		t, err = r.spansAround(ctx, t, q.At)
+	}
 	if err != nil {
 		return nil, false, err
 	}

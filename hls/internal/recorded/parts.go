@@ -1,18 +1,23 @@
 package recorded
 
 import (
+	"cmp"
+	"context"
+	"errors"
 	"net/url"
 	"slices"
 	"strconv"
 	"time"
 
 	"github.com/moqmesh/moqmesh/hls/internal/message"
+	"github.com/moqmesh/moqmesh/hls/internal/upstream"
+	"github.com/moqmesh/moqmesh/internal/media/hlsindex/feed"
 	"github.com/moqmesh/moqmesh/internal/media/timeline"
 	"github.com/moqmesh/moqmesh/internal/replay/position"
 )
 
-// Players cannot follow a change of codec, or one between video and audio alone. A timeline that has such changes is therefore
-// served in parts, and the parameter "at" chooses one by a position within it.
+// Players cannot follow a change of codec, or one between video and audio alone, and a playlist has a bounded number of spans. A
+// timeline is therefore served in parts, and the parameter "at" chooses one by a position within it.
 
 // parseAt returns the position that a query names; nil = it names none, and is for the last part.
 func parseAt(query string) (*time.Duration, error) {
@@ -33,6 +38,40 @@ func atQuery(at *time.Duration) string {
 		return ""
 	}
 	return "?at=" + strconv.FormatFloat(at.Seconds(), 'f', -1, 64)
+}
+
+// spansAround returns a timeline that has the spans around a position: t, or one of its pages, whose last span is marked as ended.
+func (r *Recording) spansAround(ctx context.Context, t *timeline.Timeline, at *time.Duration) (*timeline.Timeline, error) {
+	if at == nil {
+		return t, nil
+	}
+	page, ok := t.PageAt(*at)
+	if !ok {
+		return t, nil
+	}
+	r.Mu.Lock()
+	from := r.attached
+	r.Mu.Unlock()
+	if from == nil {
+		return nil, message.ErrDetached
+	}
+	ctx, cancel := context.WithTimeoutCause(ctx, upstream.FetchTimeout, message.ErrLate)
+	defer cancel()
+	var read timeline.Timeline
+	err := from.Media.Follow(ctx, page.Track(), func(_ uint64, _ int, frame []byte) (err error) {
+		read, err = timeline.Parse(frame)
+		return cmp.Or(err, feed.Done)
+	})
+	switch {
+	case ctx.Err() != nil:
+		return nil, context.Cause(ctx)
+	case !errors.Is(err, feed.Done):
+		return nil, errors.Join(message.ErrDetached, err)
+	case read.ID != t.ID || len(read.Spans) == 0:
+		return nil, message.ErrNotFound
+	}
+	read.Spans[len(read.Spans)-1].Ended = true
+	return &read, nil
 }
 
 // lastSpanFor returns the span whose edition has a position: the last of the timeline, unless its playlists have begun anew since.

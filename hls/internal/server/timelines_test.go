@@ -2,6 +2,7 @@ package server
 
 import (
 	"errors"
+	"fmt"
 	"net/http"
 	"os"
 	"path/filepath"
@@ -13,6 +14,8 @@ import (
 	"github.com/moqmesh/moqmesh/hls/internal/upstream"
 	"github.com/moqmesh/moqmesh/internal/media/timeline"
 	"github.com/moqmesh/moqmesh/internal/replay"
+	"github.com/moqmesh/moqmesh/internal/test/testtool"
+	"github.com/moqmesh/moqmesh/token"
 )
 
 // timelineOf returns the timeline that the replay of a run names.
@@ -62,4 +65,43 @@ func TestTimelineOutlastsItsRuns(t *testing.T) {
 			w.want(s, link, http.StatusNotFound)
 		})
 	}
+}
+
+// An encoder on a bad line returns more often than a playlist has spans.
+func TestEarlyRunsOfALongTimeline(t *testing.T) {
+	testtool.Slow(t)
+	simulate(t, func(w *world) {
+		defer w.archive(t.TempDir())()
+		var runs []string
+		for i := range timeline.MaxSpans + 3 {
+			mark := 'a' + byte(i%26)
+			w.marked(mark).run(path{}, time.Second)
+			runs = append(runs, string(mark)+"0-9")
+		}
+		time.Sleep(time.Minute)
+		s := w.server()
+		for query, want := range map[string][]string{"": runs[3:], "?at=0": runs[:timeline.MaxSpans], "?at=50": runs[3:]} {
+			w.expect("the recording"+query, w.programme(getter(s), rewind+query)(), fmt.Sprint(want))
+		}
+	})
+}
+
+// A position opens no other run to a token that names one.
+func TestPositionKeepsToTheRunOfItsToken(t *testing.T) {
+	key, file := must(token.GenerateKey("HS256", "k", nil)), filepath.Join(t.TempDir(), "key")
+	must(0, os.WriteFile(file, key.JSON(), 0o600))
+	simulate(t, func(w *world) {
+		defer w.archive(t.TempDir())()
+		w.marked('a').run(path{}, time.Second)
+		w.marked('b').run(path{}, time.Second)
+		s := w.server(func(c *Config) { c.Auth.Key, c.Auth.Public = file, nil })
+		time.Sleep(time.Minute)
+		run := s.host.NewestRun("cam")
+		scope := token.Scope{Subscribe: must(token.ParsePatterns([]string{replay.Path("cam", run)}))}
+		folder := "/t/" + must(key.Sign(token.Claims{Scope: scope})) + "/cam/.rewind/"
+		w.expect("the run", w.programme(getter(s), folder+run+"/index.m3u8?at=0")(), "[b0-9]")
+		for _, all := range []string{"", "~" + w.timelineOf(s, run).ID + "/"} {
+			w.want(s, folder+all+"index.m3u8?at=0", http.StatusUnauthorized)
+		}
+	})
 }

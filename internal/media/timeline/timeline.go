@@ -22,7 +22,7 @@ const (
 	Track = "timeline.json"
 	// MaxBreak is the longest time without media after which a run still continues the timeline of the previous one.
 	MaxBreak = time.Minute
-	// MaxSpans is how many of the newest spans that track lists.
+	// MaxSpans is how many of the newest spans that track lists, and how many a [Page] has.
 	MaxSpans = 100
 	// maxResumed and maxEarlier bound those fields of a span.
 	maxResumed, maxEarlier = 1000, 4
@@ -37,6 +37,10 @@ type Timeline struct {
 	Newest string `json:"newest"`
 	// Spans are in order. Those of deleted runs are missing.
 	Spans []Span `json:"spans"`
+	// Pages have the earlier spans, in order.
+	Pages []Page `json:"pages,omitempty"`
+	// Own are those earlier spans whose run is that of the replay.
+	Own []Span `json:"own,omitempty"`
 }
 
 // Span is the time from when a run came on the air until another one replaced it.
@@ -137,7 +141,7 @@ func Last(spans []Span, match func(Span) bool) (s Span, ok bool) {
 
 // Editions returns the spans of a run, each as it was at every one of its ends, and as it is now.
 func (t Timeline) Editions(run string) (all []Span) {
-	for _, s := range t.Spans {
+	for _, s := range slices.Concat(t.Own, t.Spans) {
 		for edition := s.Edition; s.Run == run && edition <= s.LastEdition(); edition++ {
 			all = append(all, s.In(edition))
 		}
@@ -150,26 +154,36 @@ func Parse(b []byte) (t Timeline, err error) {
 	if len(b) > maxDocument {
 		return t, fmt.Errorf("timeline: %d bytes, limit %d", len(b), maxDocument)
 	}
-	var doc struct {
+	var doc struct { // package json discards what does not fit in an array
 		Timeline
-		Spans [MaxSpans + 1]*Span `json:"spans"` // package json discards what does not fit in an array
+		Spans [MaxSpans + 1]*Span    `json:"spans"`
+		Own   [MaxRunSpans + 1]*Span `json:"own"`
+		Pages [maxPages]*Page        `json:"pages"`
 	}
 	if err := json.Unmarshal(b, &doc); err != nil {
 		return t, fmt.Errorf("timeline: %w", err)
 	}
-	if t = doc.Timeline; !replay.ValidRun(t.Newest) || doc.Spans[MaxSpans] != nil {
+	if t = doc.Timeline; !replay.ValidRun(t.Newest) || doc.Spans[MaxSpans] != nil || doc.Own[MaxRunSpans] != nil {
 		return Timeline{}, errors.New("timeline: no newest run, or too many spans")
 	}
-	for _, s := range doc.Spans {
-		if s == nil {
-			break
-		}
+	t.Spans, t.Own, t.Pages = upToNil(doc.Spans[:]), upToNil(doc.Own[:]), upToNil(doc.Pages[:])
+	for _, s := range slices.Concat(t.Own, t.Spans) {
 		if !s.valid() {
 			return Timeline{}, fmt.Errorf("timeline: span %d is not valid", s.Number)
 		}
-		t.Spans = append(t.Spans, *s)
 	}
 	return t, nil
+}
+
+// upToNil returns the values before the first nil.
+func upToNil[T any](pointers []*T) (values []T) {
+	for _, p := range pointers {
+		if p == nil {
+			break
+		}
+		values = append(values, *p)
+	}
+	return values
 }
 
 // Time converts a timestamp of a frame.
