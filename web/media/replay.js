@@ -28,7 +28,9 @@ const MOST = 1024;
  * @property {import("./catalog.js").Rendition} rendition
  * @property {string} timeline the name of that track
  * @property {number} start
- * @property {number} end Infinity until it has ended */
+ * @property {number} end Infinity until it has ended
+ * @property {number} firstGroup a track that changes its format under one name counts as one for each format
+ * @property {number} lastGroup Infinity for the newest format */
 
 /** The timeline of a data track. absent: the archive has refused it. @typedef {{ timeline: Timeline, absent: boolean }} DataIndex */
 
@@ -183,12 +185,13 @@ export class Replay {
     const { rotation, flip } = catalog.video ?? {};
     this.catalog = read({ clock: catalog.clock, dataTracks: catalog.dataTracks });
     this.ended = catalog.replay?.ended === true;
-    const tracks = Object.entries(catalog.replay?.tracks ?? {}).slice(0, MOST).flatMap(([name, { kind, timeline, rendition, startMs, endMs }]) => {
+    const listed = Object.entries(catalog.replay?.tracks ?? {}).slice(0, MOST).flatMap(([name, entry]) => formatsOf(name, entry));
+    const tracks = listed.slice(0, MOST).flatMap(({ name, kind, rendition, ...place }) => {
       if (!rendition) return []; // only the MSF catalog has it
       const { video, audio } = read({ [kind]: { renditions: { [name]: rendition }, rotation, flip } }), [now] = [...video, ...audio];
-      if (!now || typeof timeline !== "string" || !Number.isFinite(startMs)) return [];
-      const track = this.tracks.find((t) => alike(t.rendition, now)) ?? { rendition: now }; // readers keep theirs
-      return [Object.assign(track, { timeline, start: startMs, end: Number.isFinite(endMs) ? endMs : Infinity })];
+      if (!now || typeof place.timeline !== "string" || !Number.isFinite(place.start)) return [];
+      const track = this.tracks.find((t) => t.firstGroup === place.firstGroup && alike(t.rendition, now)) ?? { rendition: now }; // readers keep theirs
+      return [Object.assign(track, place)];
     });
     const video = tracks.filter((t) => t.rendition.kind === "video").sort((a, b) => bestFirst(a.rendition, b.rendition));
     const audio = tracks.filter((t) => t.rendition.kind === "audio"), names = Object.keys(catalog.audio?.renditions ?? {});
@@ -236,6 +239,20 @@ export class Replay {
       this.#changed();
     }
   }
+}
+
+/** Divides the entry of a track in a replay's catalog by its formats, the newest first. @param {string} name @param {any} entry */
+function formatsOf(name, { kind, timeline, rendition, startMs, endMs, earlier }) {
+  const formats = [];
+  let start = startMs, firstGroup = 0;
+  for (const format of Array.isArray(earlier) ? earlier.slice(-MOST) : []) {
+    if (!Number.isFinite(format?.endMs) || !Number.isSafeInteger(format.endGroup)) continue;
+    formats.push({ name, kind, timeline, rendition: format.rendition, start, end: format.endMs - 1, firstGroup, lastGroup: format.endGroup - 1 });
+    [start, firstGroup] = [format.endMs, format.endGroup];
+  }
+  const end = Number.isFinite(endMs) ? endMs : Infinity;
+  if (formats.length === 0 || start <= end) formats.push({ name, kind, timeline, rendition, start, end, firstGroup, lastGroup: Infinity });
+  return formats.reverse();
 }
 
 /** A signal that aborts with either of two, until it is released. Safari has AbortSignal.any only from 17.4 on.

@@ -75,10 +75,10 @@ export class TrackReader {
 
   /** Whether all was taken that is recorded so far. */
   get drained() {
-    const { last, arrived } = this.#timeline;
-    if (this.peek() || !arrived || this.#searching || last && Number(this.#next) <= last.group) return false;
+    const last = this.#lastGroup;
+    if (this.peek() || !this.#timeline.arrived || this.#searching || Number(this.#next) <= last) return false;
     const [open] = this.#groups, { sequence, at } = this.#heard;
-    return !open || open.sequence === last?.group && open.sequence === sequence && this.#clock.now() - at >= QUIET;
+    return !open || open.sequence === last && open.sequence === sequence && this.#clock.now() - at >= QUIET;
   }
 
   /** The timestamp up to which frames have arrived without a gap; -Infinity: none waits. */
@@ -141,6 +141,11 @@ export class TrackReader {
     this.#groups = this.#groups.filter((group) => group.sequence >= sequence);
   }
 
+  /** The newest group that is recorded in the track's format; -1: there is none. */
+  get #lastGroup() {
+    return Math.min(this.#timeline.last?.group ?? -1, this.track.lastGroup);
+  }
+
   /** Whether so much video is on its way that another fetch would only compete with it. */
   get #busy() {
     if (this.track.rendition.kind !== "video") return false;
@@ -151,9 +156,9 @@ export class TrackReader {
   #fill() {
     const { last, step } = this.#timeline;
     if (!last || this.#searching || this.#closed || this.held) return;
-    this.#next ??= this.#timeline.groupAt(this.#time);
+    this.#next ??= Math.max(this.#timeline.groupAt(this.#time), this.track.firstGroup);
     const most = Math.min(Math.max(Math.ceil(AHEAD / step), FEWEST), MOST);
-    while (this.#groups.length < (!this.#begun && step >= ALONE ? 1 : most) && this.#next <= last.group && !this.#busy) {
+    while (this.#groups.length < (!this.#begun && step >= ALONE ? 1 : most) && this.#next <= this.#lastGroup && !this.#busy) {
       /** @type {FetchedGroup} */
       const group = {
         sequence: this.#next++, state: "open", frames: [], unmeasured: [], from: NaN, arrived: 0, had: 0, repeated: 0, quit: new AbortController(),
@@ -181,7 +186,7 @@ export class TrackReader {
       this.#next = Math.max(Number(this.#next), this.#timeline.after(sequence) ?? 0);
       return;
     }
-    if (sequence === this.#timeline.last?.group) return;
+    if (sequence === this.#lastGroup) return;
     this.#dropBefore(Infinity);
     this.#searching = true;
     this.#next = sequence + 1;

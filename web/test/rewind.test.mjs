@@ -73,15 +73,15 @@ class FakeLine {
 
 /** A relay with one run. tracks: the first and last group of each; lost: groups that are not listed; deleted: those that
  * still are; open: the group of a track that does not end; interval: how long a group lasts; edge: the
- * timestamp of the newest frame when the clock began. */
+ * timestamp of the newest frame when the clock began; earlier: by track, each former codec and the group that follows it. */
 class FakeSession {
   fetched = [];
   broken = false;
   names = feed([{ name: "r1.hang", live: true }]);
 
   constructor(clock, { tracks = { video: [0, 99], audio: [0, 99] }, ended = true, lost = () => false, deleted = () => false, skew = 0,
-    broadcast = "cam", open = "", line = null, interval = GROUP, edge = Infinity }) {
-    Object.assign(this, { clock, tracks, ended, lost, deleted, skew, broadcast, open, line, interval, edge });
+    broadcast = "cam", open = "", line = null, interval = GROUP, edge = Infinity, earlier = {} }) {
+    Object.assign(this, { earlier, clock, tracks, ended, lost, deleted, skew, broadcast, open, line, interval, edge });
   }
 
   announced(prefix) {
@@ -93,6 +93,7 @@ class FakeSession {
     const tracks = Object.entries(this.tracks).map(([name, [first, last]]) => [name, {
       kind: name.slice(0, 5), timeline: `${name}.timeline`, startMs: ZERO + first * this.interval,
       rendition: { codec: name, codedHeight: this.line?.heights[name], bitrate: this.line?.rates[name] },
+      earlier: this.earlier[name]?.map(([codec, endGroup]) => ({ rendition: { codec }, endGroup, endMs: ZERO + endGroup * this.interval })),
       ...(this.ended && { endMs: ZERO + (last + 1) * this.interval - FRAME }),
     }]);
     return json({ replay: { ended: this.ended, tracks: Object.fromEntries(tracks) } });
@@ -336,6 +337,19 @@ test("a broadcast that has ended plays from its start, across a change of format
   assert.deepEqual(engine.got, { video: steps(0, 3.75), video2: [...steps(4, 5.75), ...steps(80, 81.75)], audio: [...steps(0, 5.75), ...steps(80, 81.75)] });
   assert.deepEqual([rewind.state, rewind.complete, rewind.currentTime], ["finished", true, 81.75]);
   assert.ok(session.fetched.length < 25, `${session.fetched.length} fetches`);
+});
+
+test("a track that changes its format under one name plays each part with its own decoder", async () => {
+  const { rewind, engine, pass } = await watching({ tracks: { video: [0, 5], audio: [0, 5] }, earlier: { video: [["video", 2], ["other", 4]] } });
+  const got = [];
+  engine.put = ({ kind, codec }, micros) => kind === "video" && got.push([codec, (micros / 1000 - ZERO) / 1000]);
+  await pass(13_000);
+  assert.deepEqual(got, steps(0, 11.75).map((at) => [at >= 4 && at < 8 ? "other" : "video", at]));
+  assert.equal(rewind.state, "finished");
+  got.length = 0;
+  rewind.seek(5);
+  await pass(500);
+  assert.deepEqual(got[0], ["other", 4]);
 });
 
 test("a time without any track is jumped over", async () => {

@@ -3,6 +3,7 @@ package catalog
 import (
 	"encoding/json"
 	"maps"
+	"slices"
 	"time"
 
 	"github.com/moqmesh/moqmesh/archive/internal/store"
@@ -25,6 +26,40 @@ type Track struct {
 	store.Format
 	Start, End time.Duration // timestamps
 	Ended      bool
+	Earlier    []EarlierFormat // the oldest first
+}
+
+// EarlierFormat is one that a track had under the same name.
+type EarlierFormat struct {
+	store.Format
+	End      time.Duration // the timestamp at which the next format begins
+	EndGroup uint64        // the first group of that format
+}
+
+// maxEarlierBytes bounds the earlier formats in a catalog, which has to stay below catalog.MaxSize. Its tracks share that equally.
+const maxEarlierBytes = 512 << 10
+
+// earlierEntry is an EarlierFormat in a catalog.
+type earlierEntry struct {
+	Rendition json.RawMessage `json:"rendition,omitempty"`
+	End       int64           `json:"endMs"`
+	EndGroup  uint64          `json:"endGroup"`
+}
+
+// earlierEntries lists formats in about so many bytes. If they need more, the oldest become one entry without a rendition.
+func earlierEntries(formats []EarlierFormat, room int) (entries []earlierEntry) {
+	const overhead = 64
+	for _, f := range slices.Backward(formats) {
+		e := earlierEntry{End: f.End.Milliseconds(), EndGroup: f.EndGroup}
+		if room -= len(f.Hang) + overhead; room >= 0 {
+			e.Rendition = f.Hang
+		}
+		if entries = append(entries, e); room < 0 {
+			break
+		}
+	}
+	slices.Reverse(entries)
+	return entries
 }
 
 // Hang returns the publisher's hang catalog with the section "replay". Unlike the renditions, that also has the tracks that
@@ -36,6 +71,7 @@ func (r Replay) Hang() []byte {
 		Rendition json.RawMessage `json:"rendition,omitempty"`
 		Start     int64           `json:"startMs"`
 		End       *int64          `json:"endMs,omitempty"`
+		Earlier   []earlierEntry  `json:"earlier,omitempty"`
 	}
 	tracks := make(map[string]entry)
 	for name, t := range r.Tracks {
@@ -43,6 +79,7 @@ func (r Replay) Hang() []byte {
 		if t.Ended {
 			e.End = new(t.End.Milliseconds())
 		}
+		e.Earlier = earlierEntries(t.Earlier, maxEarlierBytes/len(r.Tracks))
 		tracks[name] = e
 	}
 	root := catalog.Object{}

@@ -88,6 +88,7 @@ func (s *source) describe(ctx context.Context, before catalog.Replay) catalog.Re
 		if old, ok := before.Tracks[t.Name]; ok && !outdated(old.Start, track.Start, track.End) {
 			track.Start = old.Start
 		}
+		track.Earlier = s.earlierFormats(ctx, t, track.Start)
 		now.Tracks[t.Name] = track
 	}
 	return now

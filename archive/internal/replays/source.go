@@ -35,6 +35,7 @@ type source struct {
 	stop         context.CancelFunc
 	whole        bool         // only this process reads it, so it has what was not on the air too
 	entries      sync.Map     // spanEntry -> time.Duration; see firstGroupOf
+	changes      sync.Map     // formatChange -> time.Duration; see findChanges
 	busy         atomic.Int64 // tracks that are open
 
 	// Publisher.mu guards these.
