@@ -174,6 +174,7 @@ func (w *Writer) createData(name, eventType string) (created bool, err error) {
 		d.cues = &eventTrack{events.NewWriter(track, eventType, 0), events.NewLimiter()}
 	default:
 		d.events = &eventTrack{events.NewWriter(track, eventType, 0), events.NewLimiter()}
+		d.events.HoldBack = true // cues keep their pre-roll
 	}
 	d.listed = append(d.listed, entry)
 	return true, nil
@@ -202,7 +203,11 @@ func (w *Writer) advanceData(now time.Time, o *outgoing, s Sample) error {
 // closeData ends the data tracks.
 func (w *Writer) closeData() (err error) {
 	d := &w.data
-	for range d.waiting {
+	unsent := len(d.waiting)
+	if d.events != nil {
+		unsent += d.events.Held()
+	}
+	for range unsent {
 		w.warn(Warning{WarnEvent, "an event is left out: no frame follows it", "send it before the last frame"})
 	}
 	d.waiting = nil

@@ -41,8 +41,9 @@ type Event struct {
 func (w *Writer) Event(now time.Time, e Event) error { return w.event(now, e, callerEvent{}) }
 
 // EventAt publishes an event at a presentation time of the source: t.Time(s.PTS) is that of a sample s of the video t.
-// It is moved as the video is, and can be up to an hour ahead. While the place of the source's clock in the broadcast
-// is unknown, the event waits for the next sample; if its time is refused then, Warn is told.
+// It is moved as the video is, and can be up to an hour ahead: viewers get it only a second before its frame. While the
+// place of the source's clock in the broadcast is unknown, the event waits for the next sample; if its time is
+// refused then, Warn is told.
 func (w *Writer) EventAt(now time.Time, pts time.Duration, e Event) error {
 	return w.event(now, e, callerEvent{timed: true, pts: pts})
 }

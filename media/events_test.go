@@ -75,11 +75,30 @@ func TestEventsFollowTheVideo(t *testing.T) {
 		got = append(got, fmt.Sprint(r.Time, " ", e.ID))
 	}
 	want := []string{
-		"1s before the first frame", "1.04s at the second frame", "1.96s newest", "6s ahead", "4s while it is away",
-		"4.2s by the new clock", "5s after a jump",
+		"1s before the first frame", "1.04s at the second frame", "1.96s newest", "4s while it is away",
+		"4.2s by the new clock", "6s ahead", "5s after a jump",
 	}
 	if !slices.Equal(got, want) {
 		t.Errorf("got %q\nwant %q", got, want)
+	}
+}
+
+// The answer to a quiz must not be readable before its frame, however many groups repeat the question.
+func TestLaterEventIsHeldBack(t *testing.T) {
+	for seconds, want := range map[int64]int{8: 1, 10: 2} {
+		b := newBench(t)
+		var warned []Warning
+		b.w.Warn = func(w Warning) { warned = append(warned, w) }
+		b.frames(0, 40)
+		for range 2 {
+			b.check(b.w.EventAt(b.now, 10*time.Second, Event{ID: "answer", Type: "t"}))
+			b.check(b.w.Event(b.now, Event{ID: "question", Type: "t", Duration: time.Minute}))
+		}
+		b.frames(40, seconds*1000)
+		b.check(b.w.Close())
+		if got := recordsOf(t, b.b, EventTrack, events.EventType); len(got) != want || len(warned) != 2-want {
+			t.Errorf("after %d s: %d events, want %d; warnings: %v", seconds, len(got), want, warned)
+		}
 	}
 }
 

@@ -12,8 +12,8 @@ const GROUP_TIME = 500, REPEAT = 2000;
 /** Bytes of an event's value, and of a message. */
 const MAX_VALUE = 4 << 10, MAX_MESSAGE = 64 << 10;
 
-/** How far ahead of the video an event may be. */
-const MAX_LEAD = 3_600_000;
+/** How far ahead of the video an event may be, and how long before its frame it is published: viewers can read it from then on. */
+const MAX_LEAD = 3_600_000, LEAD = 1000;
 
 /** How many events are repeated at most, and their bytes. */
 const MAX_WINDOW = 512, MAX_WINDOW_SIZE = 256 << 10;
@@ -119,7 +119,7 @@ function copyOf(data) {
 export class EventWriter {
   #groups;
   #limiter = new Limiter(EVENT_RATE);
-  #window = /** @type {{ id: string, end: number, record: string, size: number }[]} */ ([]);
+  #window = /** @type {{ id: string, time: number, end: number, record: string, size: number, held: boolean }[]} */ ([]);
   #listed = false; // the newest group has records
 
   /** @param {Track} track */
@@ -130,7 +130,8 @@ export class EventWriter {
   /** An event whose id repeats one that still applies is left out. @param {number} now @param {OutgoingEvent} event */
   write(now, event) {
     const record = encode(now, event), { id, time, duration } = event;
-    const entry = { id, end: time + duration, record, size: byteLength(record) };
+    const entry = { id, time, end: time + duration, record, size: byteLength(record), held: true };
+    this.#release(now);
     this.#expire(now);
     if (this.#window.some((other) => other.id === id)) return;
     if (!fits([...this.#window.filter(({ end }) => end > now), entry])) {
@@ -139,14 +140,21 @@ export class EventWriter {
     this.#limiter.take(now);
     while (!fits([...this.#window, entry])) this.#window.splice(this.#window.findIndex(({ end }) => end <= now), 1);
     this.#window.push(entry);
-    this.#groups.advance(now);
-    this.#put(this.#groups.open ? [entry] : this.#window);
+    this.#release(now);
   }
 
-  /** Repeats the records that still apply, and says once when there are none. Call it a few times a second.
+  /** Publishes the events that are due. @param {number} now */
+  #release(now) {
+    const due = this.#window.filter(({ held, time }) => held && time <= now + LEAD);
+    for (const entry of due) entry.held = false;
+    this.#groups.advance(now);
+    if (due.length > 0) this.#put(this.#groups.open ? due : this.#window);
+  }
+
+  /** Publishes what is due, repeats the records that still apply, and says once when there are none. Call it a few times a second.
    * @param {number} now */
   advance(now) {
-    this.#groups.advance(now);
+    this.#release(now);
     if (!this.#listed || now - this.#groups.began < REPEAT) return;
     this.#expire(now);
     this.#put(this.#window);
@@ -157,8 +165,9 @@ export class EventWriter {
     this.#window = this.#window.filter(({ end }) => end + LINGER >= now);
   }
 
-  /** @param {{ record: string }[]} entries */
-  #put(entries) {
+  /** @param {{ record: string, held: boolean }[]} all */
+  #put(all) {
+    const entries = all.filter(({ held }) => !held);
     this.#listed = entries.length > 0;
     this.#groups.write(new TextEncoder().encode(`[${entries.map(({ record }) => record).join()}]`));
   }

@@ -65,10 +65,10 @@ test("messages have the video's time, in groups that end after half a second", (
 test("each group repeats the events that still apply, and the last says that none does", () => {
   const { data, groups, pass, newest } = onAir(), events = data.events();
   assert.deepEqual(events.send({ id: "a", type: "t", value: "<&>" }), { id: "a", mediaTime: 1 });
-  events.send({ id: "b", type: "t", mediaTime: 4.015, duration: 2 });
+  events.send({ id: "b", type: "t", mediaTime: 1.015, duration: 5 });
   events.send({ id: "a", type: "repeated" });
   const a = { m: 1000, data: { id: "a", type: "t", value: "<&>" } };
-  const b = { m: 4015, data: { id: "b", type: "t", duration_ms: 2000, value: null } };
+  const b = { m: 1015, data: { id: "b", type: "t", duration_ms: 5000, value: null } };
   assert.deepEqual(groups.events[0].frames.map(([, text]) => JSON.parse(text)), [[a], [b]]);
   for (const [wait, want] of [[2000, [a, b]], [10_000, [b]], [4000, []]]) {
     pass(wait);
@@ -77,6 +77,18 @@ test("each group repeats the events that still apply, and the last says that non
   pass(10_000);
   assert.equal(groups.events.length, 9);
   assert.ok(groups.events.every(({ open }) => !open));
+});
+
+test("an event for a later time is published a second before its frame", () => {
+  const { data, groups, pass } = onAir(), events = data.events();
+  const answers = () => groups.events.flatMap(({ frames }) => frames).filter(([, text]) => text.includes("answer"));
+  events.send({ id: "a", type: "answer", mediaTime: 11 });
+  events.send({ type: "question", duration: 60 });
+  events.send({ id: "a", type: "answer" });
+  pass(8750);
+  assert.deepEqual(answers(), []);
+  pass(250);
+  assert.deepEqual(answers().map(([timestamp]) => timestamp), [10e6]);
 });
 
 test("what is invalid or too large is refused, and nothing of it is sent", () => {

@@ -241,9 +241,9 @@ func TestEventIsPublishedShortlyBeforeItsFrame(t *testing.T) {
 	p, _ := s.instance()
 	first := s.mustSend(p, events.Event{ID: "question"}, nil)
 	s.mustSend(p, events.Event{ID: "answer"}, new(first.Time+15*time.Minute))
-	hint := s.mustSend(p, events.Event{ID: "hint"}, new(source.time()+lead+200*time.Millisecond))
+	hint := s.mustSend(p, events.Event{ID: "hint"}, new(source.time()+events.Lead+200*time.Millisecond))
 	v.expect(t, first, hint)
-	if ahead := hint.Time - source.time(); ahead > lead {
+	if ahead := hint.Time - source.time(); ahead > events.Lead {
 		t.Errorf("viewers have the event %v before its frame", ahead)
 	}
 }

@@ -31,8 +31,6 @@ const (
 	flushTime = time.Second
 	// advancePeriod is how often the writer learns the media time.
 	advancePeriod = 100 * time.Millisecond
-	// lead is how long before its frame an event is published. Viewers can read it from then on, so it must not be much.
-	lead = time.Second
 	// restartStep is how far timestamps must go back to show a new publisher, if its catalog names no run. A new
 	// subscription to the same publisher can begin a group earlier.
 	restartStep = 5 * time.Second
@@ -261,7 +259,7 @@ func (f *feed) write(ctx context.Context, writer *events.Writer, at *position) e
 func (f *feed) writeDue(writer *events.Writer, at *position) (err error) {
 	now := f.clock.newest().media
 	at.held = slices.DeleteFunc(at.held, func(e store.TimedEvent) bool {
-		if err != nil || e.Time > now+lead {
+		if err != nil || e.Time > now+events.Lead {
 			return false
 		}
 		var record events.Record

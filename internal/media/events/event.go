@@ -22,6 +22,8 @@ const (
 	MaxDuration = 24 * time.Hour
 	// MaxLead is how far ahead of the newest frame an event may be.
 	MaxLead = time.Hour
+	// Lead is how long before its frame an event is published. Viewers can read it from then on, so it must not be much.
+	Lead = time.Second
 	// Rate is how many events a source may send in a second, and Burst how many at once.
 	Rate, Burst = 10, 50
 )

@@ -29,6 +29,7 @@ type entry struct {
 	Record
 	identity Identity
 	end      time.Duration
+	held     bool // it has its place in the window, and is not published yet
 }
 
 // Has reports whether r repeats a record of the window.
@@ -62,7 +63,7 @@ func (w *Window) Add(now time.Duration, r Record) (added bool, err error) {
 	if r.Index == MediaTime {
 		start = r.Time
 	}
-	w.entries = append(w.entries, entry{r, r.Identity(w.EventType), start + r.Duration(w.EventType)})
+	w.entries = append(w.entries, entry{Record: r, identity: r.Identity(w.EventType), end: start + r.Duration(w.EventType)})
 	w.size += len(r.Data)
 	return true, nil
 }
@@ -78,11 +79,13 @@ func (w *Window) Expire(now time.Duration) {
 	})
 }
 
-// Records returns the records of the window.
+// Records returns the records of the window, except those that are held back.
 func (w *Window) Records() []Record {
-	records := make([]Record, len(w.entries))
-	for i, e := range w.entries {
-		records[i] = e.Record
+	records := make([]Record, 0, len(w.entries))
+	for _, e := range w.entries {
+		if !e.held {
+			records = append(records, e.Record)
+		}
 	}
 	return records
 }

@@ -24,6 +24,9 @@ const (
 // each further one a new record (section 8.3). The methods take the current media time, which becomes the timestamp of
 // the frame. It does not limit the rate. One goroutine at a time uses a Writer.
 type Writer struct {
+	// HoldBack keeps each record from viewers until [Lead] before its time. It counts against the limits of the window meanwhile.
+	HoldBack bool
+
 	track   *moq.TrackWriter
 	window  Window
 	objects int              // in the open group
@@ -47,16 +50,18 @@ func (w *Writer) Has(r Record) bool { return w.window.Has(r) }
 // The group stays open until Advance or EndGroup ends it.
 func (w *Writer) Write(now time.Duration, records ...Record) error {
 	w.now = max(w.now, now)
+	if err := w.release(); err != nil { // first, or they could expire after a step of the time
+		return err
+	}
 	for _, r := range records {
 		if err := w.endOldGroup(); err != nil {
 			return err
 		}
 		added, err := w.window.Add(w.now, r)
-		switch {
-		case added && w.group == nil:
-			err = w.begin()
-		case added:
-			err = w.frame(Encode(r))
+		if added && w.isEarly(r) {
+			w.window.entries[len(w.window.entries)-1].held = true
+		} else if added {
+			err = w.publish(r)
 		}
 		if err != nil {
 			return err
@@ -65,10 +70,45 @@ func (w *Writer) Write(now time.Duration, records ...Record) error {
 	return nil
 }
 
-// Advance ends a group that is GroupTime old, and repeats the window after RepeatInterval. When no record applies any
-// more, a last group says so. Call it with each frame, or a few times a second.
+func (w *Writer) isEarly(r Record) bool {
+	return w.HoldBack && r.Index == MediaTime && r.Time > w.now+Lead
+}
+
+// publish writes a record that the window has.
+func (w *Writer) publish(r Record) error {
+	if w.group == nil {
+		return w.begin()
+	}
+	return w.frame(Encode(r))
+}
+
+// release publishes the records that were held back and are due.
+func (w *Writer) release() error {
+	for i, e := range w.window.entries {
+		if !e.held || w.isEarly(e.Record) {
+			continue
+		}
+		if err := w.endOldGroup(); err != nil {
+			return err
+		}
+		w.window.entries[i].held = false
+		if err := w.publish(e.Record); err != nil {
+			return err
+		}
+	}
+	return nil
+}
+
+// Held returns how many records are held back.
+func (w *Writer) Held() int { return len(w.window.entries) - len(w.window.Records()) }
+
+// Advance publishes the events that are due, ends a group that is GroupTime old, and repeats the window after RepeatInterval.
+// When no record applies any more, a last group says so. Call it with each frame, or a few times a second.
 func (w *Writer) Advance(now time.Duration) error {
 	w.now = max(w.now, now)
+	if err := w.release(); err != nil {
+		return err
+	}
 	if err := w.endOldGroup(); err != nil || !w.listed || w.now-w.began < RepeatInterval {
 		return err
 	}
