@@ -8,6 +8,7 @@ import (
 	"fmt"
 	"net/http"
 	"reflect"
+	"slices"
 	"strings"
 	"time"
 	"unicode/utf8"
@@ -207,6 +208,32 @@ func (d *streamDesk) ViewerToken(ctx context.Context, stream string) (token stri
 func (d *streamDesk) Clip(ctx context.Context, timeline string) (clip apitypes.Clip, err error) {
 	err = d.does(ctx, "timeline-clip", "timelines/"+timeline, func(ctx context.Context) error {
 		out, err := d.recordings.timelineClip(ctx, &timelineClipRequest{ID: timeline})
+		if err == nil {
+			clip = out.Body
+		}
+		return err
+	})
+	return clip, err
+}
+
+// IncompleteRuns returns the runs of a timeline that have media which it lacks.
+func (d *streamDesk) IncompleteRuns(ctx context.Context, timeline string) ([]apitypes.ListedRecording, error) {
+	const mostRuns = 1000
+	ctx, cancel := context.WithTimeout(ctx, storeTime)
+	defer cancel()
+	inventory := d.recordings.store.Inventory()
+	scope, err := inventory.ScopeOf(ctx, timeline)
+	if err != nil {
+		return nil, err
+	}
+	page, err := inventory.Recordings(ctx, scope, timeline, "", mostRuns)
+	return slices.DeleteFunc(page.Recordings, func(r apitypes.ListedRecording) bool { return r.LeftOut == 0 }), err
+}
+
+// RunClip returns the addresses of all that is stored of a run from a position on.
+func (d *streamDesk) RunClip(ctx context.Context, run, from string) (clip apitypes.Clip, err error) {
+	err = d.does(ctx, "clip", "recordings/"+run, func(ctx context.Context) error {
+		out, err := d.recordings.clip(ctx, &clipRequest{ID: run, Body: &clipBody{From: from, OffAir: true}})
 		if err == nil {
 			clip = out.Body
 		}

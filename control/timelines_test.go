@@ -102,3 +102,27 @@ func TestClipsOfTimelines(t *testing.T) {
 		}
 	}
 }
+
+func TestMediaThatNoTimelineHasIsOffered(t *testing.T) {
+	i := start(t, settings(t))
+	scope, key := i.account()
+	i.stream(key, `{"namespace":"cam"}`)
+	i.reportService("archive", apitypes.ServiceReport{Kind: apitypes.ArchiveService, Archive: "one", URLs: []string{"https://archive.example/"}})
+	first := now().Add(-time.Hour)
+	run := apitypes.ReportedRun{
+		RunSummary: apitypes.RunSummary{ID: "rc_a", Broadcast: scope + "/cam", Run: "a", First: first, Last: first.Add(37 * time.Second), Bytes: 100}, Started: now(),
+		Timelines: []apitypes.TimelinePart{{Name: "show", First: first, Last: first.Add(30 * time.Second), DurationMs: 30_000, LeftOutMs: 7250}},
+	}
+	report, _ := json.Marshal(apitypes.ArchiveReport{Epoch: "x", Now: now(), Runs: []apitypes.ReportedRun{run}})
+	i.call("POST", "/v1/archives/one/report", testMeter, string(report)).want(200)
+
+	id := replay.TimelineID(scope+"/cam", "show")
+	if runs := read[apitypes.RecordingPage](i.call("GET", "/v1/recordings?timeline="+id, key, "").want(200)).Recordings; len(runs) != 1 || runs[0].LeftOut != 7.25 {
+		t.Errorf("runs: %+v", runs)
+	}
+	for form, want := range map[string]string{"item=" + id: `name="from" value="-7.250"`, "item=rc_a&from=-7.250": "off_air=1"} {
+		if page := i.submit(testOperator, "same-origin", "recording", form).want(200).body; !strings.Contains(page, want) {
+			t.Errorf("the page for %s lacks %s", form, want)
+		}
+	}
+}

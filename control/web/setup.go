@@ -36,6 +36,8 @@ type setupDesk interface {
 	RemoveKey(ctx context.Context, stream, key string) error
 	ViewerToken(ctx context.Context, stream string) (string, error)
 	Clip(ctx context.Context, timeline string) (apitypes.Clip, error)
+	IncompleteRuns(ctx context.Context, timeline string) ([]apitypes.ListedRecording, error)
+	RunClip(ctx context.Context, run, from string) (apitypes.Clip, error)
 	RemoveTimeline(ctx context.Context, stream, timeline string) error
 	SetTimelinePublic(ctx context.Context, stream, timeline string, public bool) error
 }
@@ -112,15 +114,24 @@ func (o *operator) watch(w http.ResponseWriter, r *http.Request) error {
 	return redirect(w, "../watch/"+url.PathEscape(stream)+"#token="+token, err)
 }
 
-func (o *operator) showRecording(w http.ResponseWriter, r *http.Request) error {
-	id := r.PostForm.Get("item")
-	clip, err := o.setup.Clip(r.Context(), id)
+// recordingView is the data of recording.html.
+type recordingView struct {
+	heading
+	apitypes.Clip
+	ID, Stream string
+	Incomplete []apitypes.ListedRecording // the runs whose end the timeline lacks
+}
+
+// showRecording plays a timeline, or with the field "from" the end of a run.
+func (o *operator) showRecording(w http.ResponseWriter, r *http.Request) (err error) {
+	v := recordingView{heading: o.heading(recordingPage, "streams", nil), ID: r.PostForm.Get("item"), Stream: r.PostForm.Get("stream")}
+	if from := r.PostForm.Get("from"); from != "" {
+		v.Clip, err = o.setup.RunClip(r.Context(), v.ID, from)
+	} else if v.Clip, err = o.setup.Clip(r.Context(), v.ID); err == nil {
+		v.Incomplete, err = o.setup.IncompleteRuns(r.Context(), v.ID)
+	}
 	if err == nil {
-		recordingPage.serve(w, struct {
-			heading
-			apitypes.Clip
-			ID, Stream string
-		}{o.heading(recordingPage, "streams", nil), clip, id, r.PostForm.Get("stream")})
+		recordingPage.serve(w, v)
 	}
 	return err
 }

@@ -37,7 +37,19 @@ func partsOf(run *store.Run, stored apitypes.RunSummary) []apitypes.TimelinePart
 		part.Name, part.Open = name, name == newest && isOpen(run)
 		parts = append(parts, part)
 	}
+	parts[len(parts)-1].LeftOutMs = leftOut(run, spans).Milliseconds()
 	return parts
+}
+
+// leftOut returns how much media an ended run has after its last span. A twin that has continued the timeline has closed that span
+// with what was in the bucket, and the lost archive uploads the rest when it returns.
+func leftOut(run *store.Run, spans []timeline.Span) time.Duration {
+	start, end, media := run.Span()
+	last, ok := timeline.Last(spans, nil)
+	if !ok || !media || last.Open || !run.Ended() {
+		return 0
+	}
+	return max(end-max(last.To, start), 0)
 }
 
 // measure adds up what retention has left of some spans of a run.

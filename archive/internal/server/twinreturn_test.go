@@ -3,9 +3,11 @@ package server
 import (
 	"context"
 	"fmt"
+	"slices"
 	"testing"
 	"time"
 
+	"github.com/moqmesh/moqmesh/archive/internal/clip"
 	"github.com/moqmesh/moqmesh/moq"
 )
 
@@ -104,4 +106,37 @@ func TestTwinReturnsBeforeTheTakeover(t *testing.T) {
 			})
 		})
 	}
+}
+
+// The recording machine is lost with 7 s that are not in the bucket, and returns after its twin has continued the timeline.
+func TestLateUploadIsReported(t *testing.T) {
+	twinTest(t, func(w *twins) {
+		a := w.air("cam", "a", w.one, w.two)
+		time.Sleep(37*time.Second + moment)
+		w.cutOff(w.one)
+		a.stop()
+		time.Sleep(4 * time.Second)
+		b := w.air("cam", "b", w.two)
+		a.withdraw()
+		w.one.kill()
+		time.Sleep(30*time.Second + moment)
+		w.mend()
+		w.one.start()
+		b.finish()
+		time.Sleep(time.Minute)
+		for _, m := range []*machine{w.one, w.two} {
+			api := m.listen()
+			api.hear(true)
+			var seconds []int64
+			for _, parts := range api.parts {
+				seconds = append(seconds, (parts[0].LeftOutMs+999)/1000)
+			}
+			if slices.Sort(seconds); !slices.Equal(seconds, []int64{0, 8}) {
+				w.t.Errorf("archive %s reports %+v", m.tag, api.parts)
+			}
+			if _, end := clip.OfRun(m.store.Runs("cam")[0]).Extent(); end < 37*time.Second {
+				w.t.Errorf("at archive %s, the owner's clip of the run ends at %v", m.tag, end)
+			}
+		}
+	})
 }

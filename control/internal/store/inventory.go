@@ -30,11 +30,12 @@ func (s Inventory) Recordings(ctx context.Context, scope, of, after string, limi
 		where, args = `scope || '' = $5 AND owner = $6`, append(args, of)
 	}
 	all, err := list(ctx, s.db.read, func(scan func(...any) error) (r apitypes.ListedRecording, err error) {
-		var first, last int64
-		err = scan(&r.ID, &r.Archive, &r.Stream, &r.Broadcast, &r.Run, &began, &r.Live, &first, &last, &r.Bytes, &r.Deleting)
-		r.First, r.Last = fromMs(first), fromMs(last)
+		var first, last, leftOut int64
+		err = scan(&r.ID, &r.Archive, &r.Stream, &r.Broadcast, &r.Run, &began, &r.Live, &first, &last, &r.Bytes, &r.Deleting, &leftOut)
+		r.First, r.Last, r.LeftOut = fromMs(first), fromMs(last), float64(leftOut)/1000
 		return r, err
-	}, `SELECT id, archive, CASE WHEN owner = scope THEN '' ELSE owner END, broadcast, run, began_ms, live <> 0, first_ms, last_ms, bytes, ordered_by <> ''
+	}, `SELECT id, archive, CASE WHEN owner = scope THEN '' ELSE owner END, broadcast, run, began_ms, live <> 0, first_ms, last_ms, bytes, ordered_by <> '',
+			(SELECT COALESCE(MAX(p.left_out_ms), 0) FROM timeline_parts AS p WHERE p.recording = recordings.id AND p.archive = recordings.archive)
 		FROM recordings WHERE (began_ms, id, archive) > ($1, $2, $3) AND `+storedOnce+` AND `+where+` ORDER BY began_ms, id, archive LIMIT $4`, args...)
 	if err == nil {
 		err = s.markPublic(ctx, all)

@@ -113,7 +113,7 @@ func (s Inventory) saveParts(ctx context.Context, tx *sql.Tx, archive string, ar
 			if p.Name == "" {
 				id = "tl_" + strings.TrimPrefix(run.ID, "rc_")
 			}
-			parts = append(parts, []any{run.ID, archive, p.Name, id, flag(p.Open), toMs(p.First), toMs(p.Last), p.PositionMs, p.DurationMs})
+			parts = append(parts, []any{run.ID, archive, p.Name, id, flag(p.Open), toMs(p.First), toMs(p.Last), p.PositionMs, p.DurationMs, p.LeftOutMs})
 			t, seen := timelines[id]
 			if !seen || toMs(p.First) < t.began {
 				t.scope, t.owner, t.began = share.Account(run.Broadcast), run.Owner.ID, max(toMs(p.First), 1)
@@ -146,7 +146,7 @@ func (s Inventory) saveParts(ctx context.Context, tx *sql.Tx, archive string, ar
 	if _, err := tx.ExecContext(ctx, `DELETE FROM timeline_parts WHERE `+among+` AND archive = $2`, arg, archive); err != nil {
 		return err
 	}
-	return s.db.insertAll(ctx, tx, `timeline_parts (recording, archive, name, timeline, open, first_ms, last_ms, position_ms, duration_ms)`,
+	return s.db.insertAll(ctx, tx, `timeline_parts (recording, archive, name, timeline, open, first_ms, last_ms, position_ms, duration_ms, left_out_ms)`,
 		`ON CONFLICT DO NOTHING`, parts)
 }
 

@@ -78,6 +78,8 @@ func printListed(out io.Writer, all []apitypes.ListedRecording) error {
 			state = "deleting"
 		} else if r.Live {
 			state = "live"
+		} else if r.LeftOut > 0 {
+			state = fmt.Sprintf("ended, last %.1fs in no timeline", r.LeftOut)
 		}
 		_, _ = fmt.Fprintf(w, "%s\t%s\t%s\t%s\t%s\t%s\t%v\t%s\t%s\n", // Flush reports errors
 			text.Printable(r.ID), text.Printable(cmp.Or(r.Stream, "-")), text.Printable(r.Broadcast), text.Printable(r.Run), state,

@@ -70,6 +70,8 @@ type ListedRecording struct {
 	Archive  string `json:"archive" doc:"id of the archive that has it"`
 	Public   bool   `json:"public,omitempty" doc:"anybody may watch it while its stream is public and has rewind"`
 	Deleting bool   `json:"deleting,omitempty" doc:"its deletion was ordered, and the archive has not confirmed that yet"`
+
+	LeftOut float64 `json:"left_out_s,omitempty" doc:"seconds at its end that no timeline has, as when a lost twin uploads them late; a clip with off_air has them"`
 }
 
 // RecordingPage is a part of the list of recordings, the oldest first.

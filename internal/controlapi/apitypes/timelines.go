@@ -13,6 +13,7 @@ type TimelinePart struct {
 	Last       time.Time `json:"last" doc:"when its newest frame arrived"`
 	PositionMs int64     `json:"position_ms" minimum:"0" doc:"where the oldest frame lies in the timeline"`
 	DurationMs int64     `json:"duration_ms" minimum:"0" doc:"length of its media"`
+	LeftOutMs  int64     `json:"left_out_ms,omitempty" minimum:"0" doc:"length of the run's media after its last part, which is in no timeline"`
 
 	_ struct{} `additionalProperties:"true"` // a newer archive may say more
 }
