@@ -63,7 +63,7 @@ func TestLimitsOfTheSettings(t *testing.T) {
 	i.stream(key, `{"namespace":"allowed by the operator"}`)
 }
 
-// TestRenewalsDoNotFillTheStore: however often a viewer renews, the seat has a few tokens, and a kick closes them all.
+// TestRenewalsDoNotFillTheStore: however often a viewer renews, the seat has one id, and a kick closes all its tokens.
 func TestRenewalsDoNotFillTheStore(t *testing.T) {
 	i := start(t, settings(t))
 	_, key := i.account()
@@ -72,8 +72,8 @@ func TestRenewalsDoNotFillTheStore(t *testing.T) {
 	for range 30 {
 		last = read[Descriptor](i.call("POST", "/v1/tokens/refresh", last.Token, "").want(200))
 	}
-	if all := read[struct{ Tokens []Token }](i.call("GET", "/v1/tokens", key, "").want(200)).Tokens; len(all) != 8 {
-		t.Errorf("the seat has %d tokens, want 8", len(all))
+	if all := read[struct{ Tokens []Token }](i.call("GET", "/v1/tokens", key, "").want(200)).Tokens; len(all) != 1 {
+		t.Errorf("the seat has %d tokens, want 1", len(all))
 	}
 	i.call("DELETE", "/v1/tokens/"+first.TokenID, key, "").want(204)
 	i.call("POST", "/v1/tokens/refresh", last.Token, "").want(410)

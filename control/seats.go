@@ -120,7 +120,8 @@ func (s viewerAPI) refresh(ctx context.Context, _ *nothing) (*described, error) 
 	if !t.Publisher {
 		t.ID = viewerTokenID(s.docs.Snapshot(), c.scope, store.StreamOfToken(c.tokenID), c.claims.Subject, viewerTerms{Lifetime: life, show: tokenid.Show(c.tokenID)})
 	}
-	if !life.End.IsZero() && tokenid.SameMarks(t.ID, c.tokenID) { // whoever sold the ticket knows only its first id
+	// Viewers are counted by the ids of their tokens, and whoever sold a ticket knows only its first.
+	if tokenid.SameMarks(t.ID, c.tokenID) {
 		t.ID = c.tokenID
 	}
 	v, t, err := s.renew(ctx, t)

@@ -145,7 +145,7 @@ func TestRefresh(t *testing.T) {
 	relay := i.scopeFile(heartbeat.Beat{Seq: 1})
 	before, _, _ := relay.Verify(time.Now(), d.Token)
 	after, _, err := relay.Verify(time.Now(), next.Token)
-	if err != nil || before.Subject != after.Subject || before.ID == after.ID || after.Expires.After(before.Expires) {
+	if err != nil || before.Subject != after.Subject || before.ID != after.ID || d.Token == next.Token || after.Expires.After(before.Expires) {
 		t.Errorf("%+v became %+v, %v: want the same seat until the end of its turn", before, after, err)
 	}
 	i.call("POST", "/v1/play/"+stream+"/admit", "", "").want(202)

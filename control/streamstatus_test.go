@@ -153,3 +153,24 @@ func TestAPublisherWithTheTokenOfAnEarlierRelease(t *testing.T) {
 		}
 	})
 }
+
+// A viewer loses its relay and connects to another with a renewed token, before the first has noticed.
+func TestReconnectWithARenewedTokenIsOneViewer(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		i := startStepped(t, settings(t))
+		_, key := i.account()
+		cam := i.stream(key, `{"namespace":"cam","public":true}`)
+		of := `{"stream":"` + cam + `"}`
+		sessions := map[string][]string{"origin": {i.tokenID("publisher", key, of)}}
+		for _, seated := range []Descriptor{
+			read[Descriptor](i.call("POST", "/v1/tokens/viewer", key, of).want(200)),
+			read[Descriptor](i.call("POST", "/v1/play/"+cam+"/admit", "", "").want(200)),
+		} {
+			sessions["lost"], sessions["next"] = append(sessions["lost"], seated.TokenID), append(sessions["next"], i.renewed(seated).TokenID)
+		}
+		i.pass(2*watchPeriod, sessions)
+		if s := i.streamStatus(key, cam); s.Viewers != 2 || s.PeakViewers != 2 {
+			t.Errorf("two viewers count as %d, and as %d at the peak", s.Viewers, s.PeakViewers)
+		}
+	})
+}
