@@ -15,6 +15,14 @@ export type RecordedTrack = {
      * Infinity until it has ended
      */
     end: number;
+    /**
+     * a track that changes its format under one name counts as one for each format
+     */
+    firstGroup: number;
+    /**
+     * Infinity for the newest format
+     */
+    lastGroup: number;
 };
 export type DataIndex = {
     timeline: Timeline;
@@ -26,7 +34,9 @@ export type DataIndex = {
  * @property {import("./catalog.js").Rendition} rendition
  * @property {string} timeline the name of that track
  * @property {number} start
- * @property {number} end Infinity until it has ended */
+ * @property {number} end Infinity until it has ended
+ * @property {number} firstGroup a track that changes its format under one name counts as one for each format
+ * @property {number} lastGroup Infinity for the newest format */
 /** The timeline of a data track. absent: the archive has refused it. @typedef {{ timeline: Timeline, absent: boolean }} DataIndex */
 export declare class Replay {
     #private;
@@ -53,6 +63,8 @@ export declare class Replay {
     /** A track's timeline, which is empty until it has arrived. It is followed from the first call on: it can be megabytes.
      * @param {RecordedTrack} track */
     timeline({ timeline: name }: RecordedTrack): Timeline;
+    /** The spans of a page of the listing, which is followed from the first call on; undefined: it has not come. @param {number} number */
+    page(number: number): import("./spans.js").Span[];
     /** A data track's timeline, which is followed from the first call on, until the connection changes.
      * @param {string} track @returns {DataIndex} */
     dataIndex(track: string): DataIndex;

@@ -27,7 +27,7 @@ export declare class EventWriter {
     constructor(track: Track);
     /** An event whose id repeats one that still applies is left out. @param {number} now @param {OutgoingEvent} event */
     write(now: number, event: OutgoingEvent): void;
-    /** Repeats the records that still apply, and says once when there are none. Call it a few times a second.
+    /** Publishes what is due, repeats the records that still apply, and says once when there are none. Call it a few times a second.
      * @param {number} now */
     advance(now: number): void;
 }
