@@ -226,7 +226,7 @@ func TestBackupGoesByTheDatabaseInUse(t *testing.T) {
 			t.Fatalf("backup with %s: %v\n%s", mistyped, err, out)
 		}
 		restored.fails(t, 1, "--postgres-file", "restore", file)
-		if out := testproc.Run(t, "restore", restored.command(t, "restore", file, "--postgres", postgres.Database())); !strings.Contains(string(out), "is undone") {
+		if out := testproc.Run(t, "restore", restored.command(t, "restore", file, "--postgres", postgres.Database())); !strings.Contains(string(out), "keys are gone") {
 			t.Errorf("the restore has not filled the database:\n%s", out)
 		}
 	}
@@ -252,7 +252,7 @@ func TestRestoreAfterPostgresIsLost(t *testing.T) {
 		}
 		return err
 	})
-	for _, want := range []string{"is undone", "was left as it is"} {
+	for _, want := range []string{"keys are gone", "was left as it is"} {
 		spare := &upMachine{dir: t.TempDir()}
 		if out := testproc.Run(t, "restore", spare.command(t, "restore", file, "--postgres", database)); !strings.Contains(string(out), want) {
 			t.Fatalf("the restore lacks %q:\n%s", want, out)
