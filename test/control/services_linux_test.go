@@ -71,6 +71,9 @@ func startTwins(p *pair) *twins {
 	m.startServices(1)
 	m.agree("the start", allUp, 0, 1)
 	m.alertedOnce(0, "disk.filling west b-ingest")
+	p.both[0].eventually("the store knows of the delivery, which the next leader would otherwise repeat", func() bool {
+		return p.db.QueryRow(`SELECT 1 FROM alerts WHERE CAST(alerts AS text) LIKE '%disk.filling%'`).Scan(new(int)) == nil
+	})
 	return m
 }
 
