@@ -106,7 +106,7 @@ var suites = []suite{
 	{
 		name: "fleet", about: "meshes, the API with its agents, and the upgrade from the last release",
 		tier: behind, area: "`relay`, `control`, `meter`",
-		mode: processes, needs: list("ffmpeg chromium postgres system"), builds: programs,
+		mode: processes, needs: list("ffmpeg chromium postgres s3 system"), builds: programs,
 		tests: list("test/fleet test/control test/programs test/e2e/mesh* test/e2e/fleetguide* test/e2e/webhooks*"),
 	},
 	{
