@@ -13,8 +13,8 @@ import (
 	"github.com/moqmesh/moqmesh/internal/test/testproc"
 )
 
-// TestOneViewerPerSeat: of three who share a token at two edges, one goes on watching. Those who share a token from before
-// the switch all do.
+// TestOneViewerPerSeat: of three who share a token at two edges, one goes on watching, also if the token is from before
+// the switch.
 func TestOneViewerPerSeat(t *testing.T) {
 	t.Parallel()
 	f := testfleet.New(t, testfleet.Options{Edges: 2})
@@ -34,21 +34,18 @@ func TestOneViewerPerSeat(t *testing.T) {
 	before := share("before")
 	f.Must(t, "PATCH", "/v1/streams/"+stream.ID, f.Account, map[string]any{"one_viewer_per_seat": true}, nil)
 	after := share("after")
-	testproc.EventuallyWithin(t, 2*time.Minute, "two are evicted", func() error {
-		evicted := 0
-		for _, v := range after {
-			if !v.Running() && bytes.Contains(v.Tail(), []byte("seat-in-use")) {
-				evicted++
+	for _, sharing := range [][]*testproc.Process{before, after} {
+		testproc.EventuallyWithin(t, 2*time.Minute, "two are evicted", func() error {
+			evicted := 0
+			for _, v := range sharing {
+				if !v.Running() && bytes.Contains(v.Tail(), []byte("seat-in-use")) {
+					evicted++
+				}
 			}
-		}
-		if evicted != 2 {
-			return fmt.Errorf("%d are", evicted)
-		}
-		return nil
-	})
-	for _, v := range before {
-		if !v.Running() {
-			t.Errorf("a viewer without the switch has ended: %s", v.Tail())
-		}
+			if evicted != 2 {
+				return fmt.Errorf("%d are", evicted)
+			}
+			return nil
+		})
 	}
 }
