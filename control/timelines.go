@@ -4,6 +4,7 @@ import (
 	"cmp"
 	"context"
 	"slices"
+	"time"
 
 	"github.com/moqmesh/moqmesh/control/internal/params"
 	"github.com/moqmesh/moqmesh/control/internal/shows"
@@ -75,7 +76,8 @@ func (s recordingAPI) timelineClip(ctx context.Context, in *timelineClipRequest)
 	}
 	// The date of the last frame would not do: an ingest of 0.4.0 may send that frame only when it has given up on its encoder.
 	if t.State == apitypes.TimelineWaiting {
-		source.end = position.Position{Set: true, Offset: chosen.End()}
+		source.length += time.Duration(len(chosen)) * time.Millisecond // past the last frame, also if each part's length is rounded down
+		source.end = position.Position{Set: true, Offset: source.length}
 	}
 	source.archives, source.timeline = []string{chosen[0].Archive}, chosen[0].Name
 	if source.timeline == "" { // an archive of 0.4.0 reports each run by itself

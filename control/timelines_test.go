@@ -87,9 +87,9 @@ func TestClipsOfTimelines(t *testing.T) {
 	for _, c := range []struct{ id, body, query, grant string }{
 		{ended, "", "timeline=ended", "ended...timeline"},
 		{ended, `{"from":"-30"}`, "from=-30&timeline=ended", "ended.e30000000..timeline"},
-		{waiting, `{"from":"-30"}`, "from=1m30s&timeline=waiting&to=2m0s", "waiting.s90000000.s120000000.timeline"},
-		{waiting, `{"from":"-1h"}`, "from=0s&timeline=waiting&to=2m0s", "waiting.s0.s120000000.timeline"},
-		{waiting, "", "timeline=waiting&to=2m0s", "waiting..s120000000.timeline"},
+		{waiting, `{"from":"-30"}`, "from=1m30.002s&timeline=waiting&to=2m0.002s", "waiting.s90002000.s120002000.timeline"},
+		{waiting, `{"from":"-1h"}`, "from=0s&timeline=waiting&to=2m0.002s", "waiting.s0.s120002000.timeline"},
+		{waiting, "", "timeline=waiting&to=2m0.002s", "waiting..s120002000.timeline"},
 		{"tl_a", `{"follow":true}`, "run=r1", "r1.hang"}, // its archive reports no timelines
 	} {
 		u, _ := url.Parse(read[apitypes.Clip](i.call("POST", "/v1/timelines/"+c.id+"/clip", key, c.body).want(200)).URL)
