@@ -7,6 +7,8 @@ import (
 	"strings"
 	"time"
 
+	"github.com/moqmesh/moqmesh/internal/media/events"
+
 	"github.com/moqmesh/moqmesh/archive/internal/catalog"
 	"github.com/moqmesh/moqmesh/archive/internal/store"
 	"github.com/moqmesh/moqmesh/internal/media/timeline"
@@ -41,17 +43,28 @@ func (all onAir) has(at time.Duration) bool {
 
 // onAirUpTo returns what was on the air of a track, once that is decided up to a timestamp: a run that is taking over has no span yet.
 func (s *source) onAirUpTo(ctx context.Context, t *store.Track, at time.Duration) (all onAir) {
-	if s.whole || t.Format().Kind == "" {
+	if s.whole || !s.followsMedia(t) {
 		return onAir{{math.MinInt64, math.MaxInt64}}
 	}
 	for _, span := range s.awaitSpans(ctx, at) {
 		to := time.Duration(math.MaxInt64)
-		if !span.Open {
+		if !span.Open && span.To < s.run.MediaEnd() { // data can follow the last frame
 			to = max(span.To, span.To+spanSlack) // it may overflow
 		}
 		all = append(all, stretch{s.firstGroupOf(ctx, t, span), to})
 	}
 	return all
+}
+
+// followsMedia reports whether the spans apply to the timestamps of a track. Catalogs and indexes describe all of a run, the API's
+// events exist only on the air, and a publisher's data can count on a clock of its own.
+func (s *source) followsMedia(t *store.Track) bool {
+	if !catalog.IsData(t.Format()) {
+		return t.Format().Kind != ""
+	}
+	from, to, _ := s.run.Span()
+	first := t.Time(t.Extent().MinTime)
+	return t.Name != events.APITrack && from-spanSlack <= first && first <= to
 }
 
 func (s *source) awaitSpans(ctx context.Context, at time.Duration) []timeline.Span {

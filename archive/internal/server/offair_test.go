@@ -7,6 +7,8 @@ import (
 	"testing/synctest"
 	"time"
 
+	"github.com/moqmesh/moqmesh/archive/internal/catalog"
+
 	"github.com/moqmesh/moqmesh/archive/internal/store"
 	"github.com/moqmesh/moqmesh/internal/replay"
 	"github.com/moqmesh/moqmesh/internal/transcoded"
@@ -15,18 +17,18 @@ import (
 
 const aacTrack = "data" + transcoded.RecordedSuffix
 
-// recordAAC stores a transcoder's groups for the first of a run. Their timestamps are those within the source's frames, which can
-// count on another clock than the source's track.
-func recordAAC(t *testing.T, run *store.Run, groups uint64) {
-	w, err := run.Record(aacTrack, moq.TrackInfo{Timescale: 1})
+// recordBeside stores a group for each of the first seconds of a run, with timestamps from a second on.
+func recordBeside(t *testing.T, run *store.Run, track string, groups, from uint64) *store.Track {
+	w, err := run.Record(track, moq.TrackInfo{Timescale: 1})
 	check(t, err)
 	for group := range groups {
 		_, _, err := w.Resume(t.Context(), group)
 		check(t, err)
-		check(t, w.Append(group, moq.Frame{Timestamp: 500 + group, Payload: []byte("aac")}))
+		check(t, w.Append(group, moq.Frame{Timestamp: from + group, Payload: []byte(track)}))
 		check(t, w.Finish(group, true))
 		w.Leave(group)
 	}
+	return run.Track(track)
 }
 
 // The standby sends for 19 s before it is on the air for 7 s.
@@ -40,7 +42,9 @@ func TestWhatAStandbySentIsOnlyTheOwners(t *testing.T) {
 		time.Sleep(19_100 * time.Millisecond)
 		r.origin.Publish("cam", standby.broadcast)
 		time.Sleep(3 * time.Second)
-		recordAAC(t, r.store.Run("cam", "b"), 22)
+		run := r.store.Run("cam", "b")
+		recordBeside(t, run, aacTrack, 22, 500) // a transcoder has the timestamps within the frames, which can count on another clock
+		recordBeside(t, run, "bids", 22, 0).Describe(catalog.APIEvents(), false)
 		sending.Wait()
 		standby.end()
 		time.Sleep(10 * time.Second)
@@ -54,6 +58,9 @@ func TestWhatAStandbySentIsOnlyTheOwners(t *testing.T) {
 		for group := range uint64(22) {
 			if served := r.fetch(replay.Path("cam", "b"), aacTrack, group) != nil; served != (group >= 18) {
 				t.Errorf("the replay has group %d of the AAC: %t", group, served)
+			}
+			if served := r.fetch(replay.Path("cam", "b"), "bids", group) != nil; served != (group >= 17) { // which has the state at the takeover
+				t.Errorf("the replay has group %d of the events: %t", group, served)
 			}
 		}
 		if status := r.call("GET", "/clip/cam?run=b&off_air=1").Code; status != http.StatusForbidden {
