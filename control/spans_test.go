@@ -305,3 +305,27 @@ func TestRestoreOpensNothing(t *testing.T) {
 		i.stop()
 	}
 }
+
+func TestShowThatWasLiveInTheBackupIsNotLiveAfterIt(t *testing.T) {
+	cfg := settings(t)
+	i, archive := start(t, cfg), new(fakeArchive)
+	scope, key := i.account()
+	stream, cam := i.stream(key, `{"namespace":"cam","record":true,"rewind":true}`), scope+"/cam"
+	archive.report(i, airedRun(cam, "night", "a", time.Time{}))
+	var backup bytes.Buffer
+	backedUp := time.Now()
+	if err := i.s.store.Backup(t.Context(), backedUp, &backup); err != nil {
+		t.Fatal(err)
+	}
+	i.stop()
+	eventually(t, "the next second has begun", func() bool { return time.Now().Unix() > backedUp.Unix() })
+	cfg.Store = restored(t, backup.Bytes())
+	i = start(t, cfg)
+	guest := i.issue("viewer", key, stream, "").Token
+	if i.grant(guest).MaySubscribe(replay.Path(cam, "night")) {
+		t.Error("a new ticket rewinds it before the archive has reported")
+	}
+	if archive.report(i, airedRun(cam, "night", "a", time.Time{})); !i.grant(guest).MaySubscribe(replay.Path(cam, "night")) {
+		t.Error("the ticket does not rewind it, although it is still live")
+	}
+}

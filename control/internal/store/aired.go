@@ -21,6 +21,9 @@ type Aired struct {
 	Last          time.Time // of its last frame in that show
 }
 
+// unheardArchives have not reported since the store was restored, so what they were recording then may have ended long ago.
+const unheardArchives = `SELECT id FROM archives WHERE seen_ms < (SELECT 1000 * value FROM revisions WHERE name = 'restored')`
+
 // selectAired finds the shows that are live, that were live since the oldest ticket of their stream was issued, or that a ticket
 // names. It returns their runs, each with all shows that it is a part of. Its cost does not grow with the older recordings.
 const selectAired = `WITH reached (id) AS (
@@ -35,7 +38,8 @@ const selectAired = `WITH reached (id) AS (
 			SELECT timeline FROM timeline_parts WHERE recording IN (SELECT id FROM reached) UNION SELECT shows FROM granted)
 	)
 	SELECT streams.scope, streams.id, COALESCE(rewind, 0) <> 0, COALESCE(p.timeline, ''), (streams.id, COALESCE(p.timeline, '')) IN (SELECT * FROM granted),
-		r.id, r.live <> 0 AND COALESCE(p.open, 1) <> 0, COALESCE(p.last_ms, r.last_ms)
+		r.id, r.live <> 0 AND COALESCE(p.open, 1) <> 0 AND r.archive NOT IN (` + unheardArchives + `),
+		COALESCE(p.last_ms, r.last_ms)
 	FROM recordings AS r JOIN streams ON streams.id = r.owner LEFT JOIN timeline_parts AS p ON p.recording = r.id AND p.archive = r.archive
 	WHERE r.id IN (SELECT id FROM runs) AND ` + notStale + ` AND (rewind <> 0 OR streams.id IN (SELECT stream FROM granted))
 	UNION ALL SELECT scope, id, COALESCE(rewind, 0) <> 0, shows, 1 = 1, '', 1 = 0, 0 FROM granted JOIN streams ON id = stream

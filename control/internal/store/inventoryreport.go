@@ -100,6 +100,10 @@ func (s Inventory) save(ctx context.Context, tx *sql.Tx, now time.Time, archive 
 	if err := room(ctx, tx, maxArchives, `SELECT COUNT(*) FROM archives WHERE id <> $1`, archive); err != nil {
 		return err
 	}
+	var unheard bool
+	if err := tx.QueryRowContext(ctx, `SELECT CAST($1 AS TEXT) IN (`+unheardArchives+`)`, archive).Scan(&unheard); err != nil {
+		return err
+	}
 	_, err := tx.ExecContext(ctx, `INSERT INTO archives (id, host, epoch, seq, applied, seen_ms) VALUES ($1, $2, $3, $4, $5, $6)
 		ON CONFLICT (id) DO UPDATE SET host = excluded.host, epoch = excluded.epoch, seq = excluded.seq, applied = excluded.applied, seen_ms = excluded.seen_ms`,
 		archive, r.Host, r.Epoch, orders.Seq, int64(r.Applied), toMs(now))
@@ -133,6 +137,7 @@ func (s Inventory) save(ctx context.Context, tx *sql.Tx, now time.Time, archive 
 	if err != nil {
 		return err
 	}
+	revise = revise || unheard
 	outgrown, err := s.closeOutgrown(ctx, tx, now, archive, runs)
 	if err != nil {
 		return err
