@@ -90,11 +90,12 @@ func (w *world) tryClips() (wrong error) {
 }
 
 func (w *world) askForClip(owner *account, r listed) {
+	standby := slices.ContainsFunc(owner.shows, func(s *show) bool { return s.runs[r.Run] && s.standby > 0 })
 	for _, a := range w.accounts {
 		if w.links[r.Run] != nil && a == owner || a.deleted {
 			continue
 		}
-		answer, err := request("POST", w.api+"/v1/recordings/"+r.ID+"/clip", a.key, `{"to":"1"}`)
+		answer, err := request("POST", w.api+"/v1/recordings/"+r.ID+"/clip", a.key, fmt.Sprintf(`{"to":"1","off_air":%t}`, standby))
 		if err != nil {
 			continue
 		}

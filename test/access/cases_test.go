@@ -178,7 +178,7 @@ func TestClipsObeyTheQuota(t *testing.T) {
 	w.check()
 	var whole, operators link
 	path := "/v1/recordings/" + w.listedAtAPI(a)[0].ID + "/clip"
-	w.call("POST", path, a.key, "", &whole)
+	w.call("POST", path, a.key, `{"follow":true}`, &whole)
 	w.call("POST", path, operatorKey, "", &operators)
 	addresses := []string{w.links[w.listedAtAPI(a)[0].Run].URL, whole.URL, whole.HLS}
 	for _, limit := range []string{`0,"over_limit":"cut_off"`, `null`, `0,"over_limit":"refuse"`, `0,"over_limit":"warn"`} {

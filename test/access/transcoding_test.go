@@ -59,7 +59,7 @@ func TestTranscodingIsMeteredAndLimited(t *testing.T) {
 	w.must(os.WriteFile(w.fleet.Folder.Path("accounts.toml"), []byte(`[[accounts]]
 		name = "Example"
 		max_transcoded_streams = 1
-		streams = [{namespace = "showcase", public = true, rewind = true, transcode = true}, {namespace = "show", public = true, rewind = true, record = true}]`), 0o600))
+		streams = [{namespace = "showcase", public = true, rewind = true, transcode = true}, {namespace = "show", public = true, rewind = true, record = true, transcode = false}]`), 0o600))
 	w.run("moqmesh", "apply", "accounts.toml", "--api", w.api, "--key-file", state.OperatorKey)
 	first.transcode, second.transcode = false, true
 	w.check()

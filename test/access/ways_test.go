@@ -205,7 +205,11 @@ func (t *trial) tryRecording(s *show, run, list string) {
 		t.expect(way, replay, t.own(way, s, got), want && (got || !c.mayLack(s)))
 	}
 	expect("list", strings.Contains(list, `"`+run+`"`), c.downloads(s, run))
-	expect("clip", get(t.archive+"/clip/"+s.path()+"?to=1&run="+run, c.jwt) != "", c.downloads(s, run))
+	clip := t.archive + "/clip/" + s.path() + "?run=" + run
+	if s.standby == 0 { // otherwise its first second may not have been on the air
+		clip += "&to=1"
+	}
+	expect("clip", get(clip, c.jwt) != "", c.downloads(s, run))
 	t.tryOffAir(s, run, c.jwt)
 	_, err := request("POST", t.archive+"/open/"+s.path()+"?run="+run, c.jwt, "")
 	expect("open", err == nil, c.replays(s, run))
