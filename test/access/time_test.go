@@ -28,6 +28,9 @@ import (
 // soFar follows the id of a run in the key of a link that was asked for without an end.
 const soFar = " so far"
 
+// endKnownAfter is how long the end of a show may take to reach every program. A ticket from after that must never get the show.
+const endKnownAfter = 15 * time.Second
+
 // sellAll gets a ticket that names all recordings of a stream.
 func (w *world) sellAll(s *stream) *credential {
 	answer, err := request("POST", w.api+"/v1/tokens/viewer", s.account.key, fmt.Sprintf(`{"stream":%q,"ttl_s":60,"recordings":"all"}`, s.id))
@@ -232,7 +235,16 @@ func TestLeaksOfTime(t *testing.T) {
 			return []func(){
 				func() { w.publish(s, "show") }, // which ends it
 				func() { w.publish(s, "show/backstage") },
-				func() { w.ticket(s, time.Minute); w.sellAll(s) },
+				func() {
+					testproc.Eventually(w.t, "every program must know that the show is over", func() error {
+						if time.Since(s.account.shows[0].ended) <= endKnownAfter {
+							return testproc.ErrNotYet
+						}
+						return nil
+					})
+					w.ticket(s, time.Minute)
+					w.sellAll(s)
+				},
 				func() { w.change(s, false, true, false) },
 			}
 		},

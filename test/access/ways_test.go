@@ -199,7 +199,7 @@ func (t *trial) tryRecording(s *show, run, list string) {
 		if got && c.anonymous && s.madeInPrivate && s.runs[run] && c.valid() {
 			t.t.Errorf("LEAK by %s: %s got %s, which was recorded in private", way, c, replay)
 		}
-		if got && !c.anonymous && !c.all && !c.mayMeet(s) && c.from.Sub(s.ended) > time.Minute/4 {
+		if got && !c.anonymous && !c.all && !c.mayMeet(s) && c.from.Sub(s.ended) > endKnownAfter {
 			t.t.Errorf("LEAK by %s: %s got %s, which had ended before it was issued", way, c, replay)
 		}
 		t.expect(way, replay, t.own(way, s, got), want && (got || !c.mayLack(s)))
