@@ -1,6 +1,7 @@
 package auth
 
 import (
+	"bytes"
 	"context"
 	"encoding/json"
 	"errors"
@@ -38,7 +39,7 @@ func openKeyDir(dir string, log *slog.Logger) (*keyDir, error) {
 	return &keyDir{dir: dir, log: log, files: make(map[string]keyFile)}, nil
 }
 
-func (d *keyDir) get(ctx context.Context, _ time.Time, kid string) (*token.KeySet, error) {
+func (d *keyDir) get(ctx context.Context, now time.Time, kid string) (*token.KeySet, error) {
 	if !token.ValidKeyID(kid) { // it becomes a file name
 		return nil, unknownKey("", "a token for a key directory must name its key")
 	}
@@ -55,7 +56,7 @@ func (d *keyDir) get(ctx context.Context, _ time.Time, kid string) (*token.KeySe
 		d.forget(kid)
 		return nil, err
 	}
-	return set, nil
+	return f.inForce(now, kid, set, err)
 }
 
 func (d *keyDir) file(kid string) (f keyFile, err error) {
@@ -80,14 +81,15 @@ func (d *keyDir) forget(kid string) {
 	delete(d.files, kid)
 }
 
-// keyFile is a local key file, checked for each connection. If it becomes unreadable, the last valid keys stay in use. An empty
-// set withdraws them, and so does deleting the file.
+// keyFile is a local key file, checked for each connection. If it becomes invalid, those of the last valid keys stay in use that it
+// still names. Emptying or deleting it withdraws all.
 type keyFile struct {
 	*source.Source[*token.KeySet]
-	missing *atomic.Pointer[time.Time] // since when there is no file; nil = there is
+	content *atomic.Pointer[[]byte]    // the last that was read
+	faulty  *atomic.Pointer[time.Time] // since when it is missing or invalid; nil = it is neither
 }
 
-// replaceTime is how long a key file can be missing while it is being replaced.
+// replaceTime is how long a key file can be missing or incomplete while it is being replaced.
 const replaceTime = 5 * time.Second
 
 func parseKeyFile(content []byte) (*token.KeySet, error) {
@@ -99,11 +101,16 @@ func parseKeyFile(content []byte) (*token.KeySet, error) {
 }
 
 func newKeyFile(path string, log *slog.Logger) (keyFile, error) {
+	content := new(atomic.Pointer[[]byte])
+	parse := func(read []byte) (*token.KeySet, error) {
+		content.Store(&read)
+		return parseKeyFile(read)
+	}
 	s, err := source.New(source.Config[*token.KeySet]{
-		Locations: []string{path}, MaxBytes: token.MaxKeyBytes, Parse: source.One(parseKeyFile),
+		Locations: []string{path}, MaxBytes: token.MaxKeyBytes, Parse: source.One(parse),
 		Log: log, Lines: source.Lines{Reloaded: "keys changed", Unreadable: notRead, Refused: notRead},
 	})
-	return keyFile{s, new(atomic.Pointer[time.Time])}, err
+	return keyFile{s, content, new(atomic.Pointer[time.Time])}, err
 }
 
 func openKeyFile(path string, log *slog.Logger) (keyFile, error) {
@@ -114,17 +121,27 @@ func openKeyFile(path string, log *slog.Logger) (keyFile, error) {
 	return f, err
 }
 
-func (f keyFile) get(ctx context.Context, now time.Time, _ string) (*token.KeySet, error) {
+func (f keyFile) get(ctx context.Context, now time.Time, kid string) (*token.KeySet, error) {
 	set, err := f.Current(ctx)
-	if !errors.Is(err, fs.ErrNotExist) {
-		f.missing.Store(nil)
-	} else if since := f.missing.Load(); since == nil {
-		f.missing.Store(&now)
-	} else if now.Sub(*since) >= replaceTime {
+	return f.inForce(now, kid, set, err)
+}
+
+// inForce takes the last valid keys, and the error of the newest attempt to read the file.
+func (f keyFile) inForce(now time.Time, kid string, set *token.KeySet, err error) (*token.KeySet, error) {
+	if err == nil {
+		f.faulty.Store(nil)
+	} else if since := f.faulty.Load(); since == nil {
+		f.faulty.Store(&now)
+	} else if now.Sub(*since) >= replaceTime && (errors.Is(err, fs.ErrNotExist) || !f.names(kid)) {
 		return noKeys, nil
 	}
 	if set != nil {
 		return set, nil
 	}
 	return nil, err
+}
+
+func (f keyFile) names(kid string) bool {
+	content := f.content.Load()
+	return content != nil && len(bytes.TrimSpace(*content)) > 0 && bytes.Contains(*content, []byte(kid))
 }

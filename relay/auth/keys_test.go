@@ -387,3 +387,20 @@ func TestKeyURLRedirects(t *testing.T) {
 		t.Errorf("redirected: %v, Referer %q", err, referer.Load())
 	}
 }
+
+func TestKeyThatHasLeftAnInvalidFile(t *testing.T) {
+	k := newKey(t, "key-one")
+	for content, stays := range map[string]bool{"": false, "\n": false, `{"keys": [}`: false, `{"keys": [{"kid": "key-one",}]}`: true} {
+		path := keyFileOf(t, k)
+		a := mustNew(t, Config{Key: path})
+		if err := os.WriteFile(path, []byte(content), 0o600); err != nil {
+			t.Fatal(err)
+		}
+		if err := admits(t, a, noon, k); err != nil {
+			t.Errorf("%q, while it may be half written: %v", content, err)
+		}
+		if err := admits(t, a, noon.Add(replaceTime), k); (err == nil) != stays {
+			t.Errorf("%q: %v", content, err)
+		}
+	}
+}
