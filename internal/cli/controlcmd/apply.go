@@ -1,6 +1,7 @@
 package controlcmd
 
 import (
+	"cmp"
 	"context"
 	"encoding/json"
 	"fmt"
@@ -28,7 +29,7 @@ const applyAbout = `Creates and changes accounts and streams until they are what
 
 Accounts are found by name and streams by namespace. Whatever the file omits stays as it
 is, unless --prune is given. Even then, suspended and hls_access change only if the
-file sets them. New keys are printed once.
+file sets them. "none" lifts a limit. New keys are printed once.
 `
 
 // maxExtra is how many things are listed that the file lacks.
@@ -54,19 +55,21 @@ func applyMain(ctx context.Context, args []string, std cli.Streams) int {
 		if err != nil {
 			return err
 		}
+		if *recordings == "" {
+			if err := refuseRecordings(ctx, api, steps); err != nil {
+				return err
+			}
+		}
 		a := application{api: api, out: std.Out, dir: *dir, ids: ids(have)}
 		for i, s := range steps {
 			fmt.Fprintln(std.Out, s)
 			if *dry {
 				continue
 			}
-			if s.hasRecordings && *recordings != "" {
+			if s.recordings != "" && *recordings != "" {
 				s.path += "?recordings=" + string(*recordings)
 			}
 			if err := a.do(ctx, s); err != nil {
-				if s.hasRecordings {
-					err = recordings.explain(err)
-				}
 				return fmt.Errorf("%s: %w (%d of %d changes made; run the command again for the rest)", s.what, err, i, len(steps))
 			}
 		}
@@ -90,6 +93,24 @@ func applyMain(ctx context.Context, args []string, std cli.Streams) int {
 		}
 		return nil
 	})
+}
+
+// refuseRecordings returns an error if a step would be refused for its recordings, so that none is taken.
+func refuseRecordings(ctx context.Context, api *controlapi.Client, steps []step) error {
+	for _, s := range steps {
+		if s.recordings == "" {
+			continue
+		}
+		doc, err := api.Ask(ctx, http.MethodGet, "/v1/recordings?limit=1&"+s.recordings, "", nil)
+		var page struct{ Recordings []json.RawMessage }
+		if err := cmp.Or(err, json.Unmarshal(doc, &page)); err != nil {
+			return err
+		}
+		if len(page.Recordings) > 0 {
+			return fmt.Errorf("%s has recordings, so nothing was changed: add --recordings keep or --recordings delete", s.what)
+		}
+	}
+	return nil
 }
 
 // readExisting reads what there is: all accounts, and the streams and keys of those in a file.

@@ -135,7 +135,7 @@ func TestPruneAsksAboutRecordings(t *testing.T) {
 	if err := os.WriteFile(file, []byte(`{"accounts":[{"name":"New"}]}`), 0o600); err != nil {
 		t.Fatal(err)
 	}
-	if status, _, stderr := c.run("apply|--prune|" + file); status == 0 || !strings.Contains(stderr, "--recordings keep") {
+	if status, _, stderr := c.run("apply|--prune|" + file); status == 0 || !strings.Contains(stderr, "--recordings keep") || strings.Contains(c.do("account|list"), "New") {
 		t.Errorf("without a choice: %d, %s", status, stderr)
 	}
 	c.do("apply|--prune|--recordings|keep|" + file)
@@ -197,6 +197,26 @@ func TestApplyRefusals(t *testing.T) {
 		}
 		if _, err := readWanted(at, nil); err == nil || !strings.Contains(err.Error(), tc.want) {
 			t.Errorf("%s: %v, want %q", tc.content, err, tc.want)
+		}
+	}
+}
+
+func TestApplyLiftsALimit(t *testing.T) {
+	api, key := startControl(t)
+	c, file := controlTool{t, api, key}, filepath.Join(t.TempDir(), "accounts")
+	for _, lifted := range []string{
+		`{"accounts":[{"name":"A","max_month_bytes":null,"streams":[{"namespace":"cam","seats":null}]}]}`,
+		`accounts = [{name = "A", max_month_bytes = "none", streams = [{namespace = "cam", seats = "none"}]}]`,
+	} {
+		var out string
+		for _, content := range []string{`{"accounts":[{"name":"A","max_month_bytes":1000,"streams":[{"namespace":"cam","seats":10}]}]}`, lifted} {
+			if err := os.WriteFile(file, []byte(content), 0o600); err != nil {
+				t.Fatal(err)
+			}
+			out = c.do("apply|" + file)
+		}
+		if !strings.Contains(out, "max_month_bytes 1000 -> ") || !strings.Contains(out, "seats 10 -> ") || !strings.Contains(c.do("apply|"+file), "Nothing to change") {
+			t.Errorf("%s:\n%s", lifted, out)
 		}
 	}
 }

@@ -9,6 +9,7 @@ import (
 	"errors"
 	"fmt"
 	"io"
+	"math"
 	"path/filepath"
 	"reflect"
 	"regexp"
@@ -69,10 +70,36 @@ var wantedFields = []string{"accounts", "name", "suspended", "max_streams", "max
 	"max_broadcasts", "max_publish_bps", "hls_access",
 	"record", "rewind", "max_recording_bytes", "max_recording_age_s", "transcode", "max_transcoded_streams", "region"}
 
+// noLimit is the value of a limit that the file lifts, with "none" or null.
+const noLimit = math.MinInt64
+
+// limitOf returns nil for a limit that the file omits or lifts.
+func limitOf[T ~int64](v *T) *int64 {
+	if v == nil || *v == noLimit {
+		return nil
+	}
+	return new(int64(*v))
+}
+
+// nullLifts reads null as noLimit, which the decoder would take for an omitted field.
+func nullLifts[T ~int64]() *jsonv2.Unmarshalers {
+	return jsonv2.UnmarshalFromFunc(func(d *jsontext.Decoder, v **T) error {
+		if d.PeekKind() != 'n' {
+			return errors.ErrUnsupported // the type reads it
+		}
+		*v = new(T(noLimit))
+		return d.SkipValue()
+	})
+}
+
 // sizeValue is a number of bytes, as a number or with a unit.
 type sizeValue int64
 
 func (v *sizeValue) UnmarshalText(written []byte) error {
+	if string(written) == "none" {
+		*v = noLimit
+		return nil
+	}
 	n, err := byteCount(string(written))
 	if err != nil {
 		return errors.New(`want bytes such as 4096, "512MB" or "8GiB"`)
@@ -95,6 +122,10 @@ func (v *sizeValue) UnmarshalJSON(doc []byte) error {
 type countValue int64
 
 func (v *countValue) UnmarshalText(written []byte) error {
+	if string(written) == "none" {
+		*v = noLimit
+		return nil
+	}
 	n, err := wholeNumber(string(written))
 	if err != nil {
 		n, err = strconv.ParseInt(string(written), 0, 64) // TOML also has 1_000 and 0x10
@@ -180,7 +211,8 @@ func parseJSON(doc []byte, v *wanted) error {
 		return at(wrong.Line, wrong.Column, wrong.Text)
 	}
 	// Only the errors of version 2 have a place.
-	err := jsonv2.Unmarshal(doc, v, json.DefaultOptionsV1(), json.ReportErrorsWithLegacySemantics(false), jsonv2.RejectUnknownMembers(true))
+	err := jsonv2.Unmarshal(doc, v, json.DefaultOptionsV1(), json.ReportErrorsWithLegacySemantics(false), jsonv2.RejectUnknownMembers(true),
+		jsonv2.WithUnmarshalers(jsonv2.JoinUnmarshalers(nullLifts[countValue](), nullLifts[sizeValue]())))
 	wrong, ok := errors.AsType[*jsonv2.SemanticError](err)
 	switch {
 	case err == nil:
@@ -262,29 +294,29 @@ func (v *wanted) check() error {
 			}
 			a.OverLimit = action
 		}
-		for field, n := range map[string]*int64{"max_streams": (*int64)(a.MaxStreams), "max_viewers": (*int64)(a.MaxViewers), "max_transcoded_streams": (*int64)(a.MaxTranscoded), "max_month_bytes": (*int64)(a.MaxMonthBytes),
-			"max_broadcasts": (*int64)(a.MaxBroadcasts), "max_publish_bps": (*int64)(a.MaxPublishBPS)} {
+		for field, n := range map[string]*int64{"max_streams": limitOf(a.MaxStreams), "max_viewers": limitOf(a.MaxViewers), "max_transcoded_streams": limitOf(a.MaxTranscoded), "max_month_bytes": limitOf(a.MaxMonthBytes),
+			"max_broadcasts": limitOf(a.MaxBroadcasts), "max_publish_bps": limitOf(a.MaxPublishBPS)} {
 			if n != nil && *n < 0 {
 				wrong("account %q: %s is negative", a.Name, field)
 			}
 		}
-		for field, n := range map[string]*int64{"max_streams": (*int64)(a.MaxStreams), "max_viewers": (*int64)(a.MaxViewers), "max_transcoded_streams": (*int64)(a.MaxTranscoded),
-			"max_broadcasts": (*int64)(a.MaxBroadcasts)} {
+		for field, n := range map[string]*int64{"max_streams": limitOf(a.MaxStreams), "max_viewers": limitOf(a.MaxViewers), "max_transcoded_streams": limitOf(a.MaxTranscoded),
+			"max_broadcasts": limitOf(a.MaxBroadcasts)} {
 			if n != nil && *n > maxCount {
-				wrong("account %q: %s is more than %d; leave it out for no limit", a.Name, field, maxCount)
+				wrong("account %q: %s is more than %d; write \"none\" for no limit", a.Name, field, maxCount)
 			}
 		}
-		if n := a.MaxRecordingBytes; n != nil && *n < 1 {
+		if n := limitOf(a.MaxRecordingBytes); n != nil && *n < 1 {
 			wrong("account %q: max_recording_bytes is less than 1", a.Name)
 		}
-		if n := a.MaxRecordingAgeS; n != nil && (*n < apitypes.MinRecordingAge || *n > apitypes.MaxRecordingAge) {
+		if n := limitOf(a.MaxRecordingAgeS); n != nil && (*n < apitypes.MinRecordingAge || *n > apitypes.MaxRecordingAge) {
 			wrong("account %q: max_recording_age_s is less than a minute, or more than a hundred years", a.Name)
 		}
 		transcoded := slices.DeleteFunc(slices.Clone(a.Streams), func(s wantedStream) bool { return !s.transcodes() })
-		if a.MaxTranscoded != nil && countValue(len(transcoded)) > max(*a.MaxTranscoded, 0) {
+		if limitOf(a.MaxTranscoded) != nil && countValue(len(transcoded)) > max(*a.MaxTranscoded, 0) {
 			wrong("account %q: %d streams with transcode are more than its max_transcoded_streams", a.Name, len(transcoded))
 		}
-		if a.MaxStreams != nil && countValue(len(a.Streams)) > max(*a.MaxStreams, 0) {
+		if limitOf(a.MaxStreams) != nil && countValue(len(a.Streams)) > max(*a.MaxStreams, 0) {
 			wrong("account %q: %d streams are more than its max_streams", a.Name, len(a.Streams))
 		}
 		var taken []string
@@ -307,10 +339,10 @@ func (w *wantedStream) check() error {
 	if _, err := token.Below(w.Namespace); w.Namespace == "" || err != nil || w.Namespace != token.Clean(w.Namespace) {
 		return fmt.Errorf("namespace %q is not a path such as demo/cam, without *", w.Namespace)
 	}
-	if w.Seats != nil && (*w.Seats < 0 || *w.Seats > maxCount) {
+	if limitOf(w.Seats) != nil && (*w.Seats < 0 || *w.Seats > maxCount) {
 		return fmt.Errorf("seats is not 0 to %d", maxCount)
 	}
-	if w.TurnS != nil && (*w.TurnS < 1 || *w.TurnS > maxTurn) {
+	if limitOf(w.TurnS) != nil && (*w.TurnS < 1 || *w.TurnS > maxTurn) {
 		return fmt.Errorf("turn_s is not 1 to %d", maxTurn)
 	}
 	if w.HLSAccess != "" {

@@ -37,7 +37,7 @@ type step struct {
 	stream  string // namespace
 	secret  string // name of the file for the key that the call returns; "" = it returns none
 
-	hasRecordings bool // it deletes a stream or an account, which may have some
+	recordings string // the query that lists those of a stream or account that it deletes; "" = it deletes neither
 }
 
 func (s step) String() string {
@@ -77,7 +77,7 @@ func plan(want *wanted, have []existing, prune bool) (steps []step, extra []stri
 		for _, s := range had.streams { // first, to make room within the account's limits
 			i := slices.IndexFunc(a.Streams, func(w wantedStream) bool { return w.Namespace == s.Namespace })
 			if i < 0 {
-				drop(step{what: streamOf(s.Namespace, a.Name), path: "/v1/streams/" + url.PathEscape(s.ID), hasRecordings: true})
+				drop(step{what: streamOf(s.Namespace, a.Name), path: "/v1/streams/" + url.PathEscape(s.ID), recordings: "stream=" + url.QueryEscape(s.ID)})
 				continue
 			}
 			for _, k := range s.keys {
@@ -92,7 +92,7 @@ func plan(want *wanted, have []existing, prune bool) (steps []step, extra []stri
 	}
 	for _, a := range have {
 		if !slices.ContainsFunc(want.Accounts, func(w wantedAccount) bool { return w.Name == a.Name }) {
-			drop(step{what: fmt.Sprintf("account %q (%s)", a.Name, a.Scope), path: "/v1/accounts/" + url.PathEscape(a.Scope), hasRecordings: true})
+			drop(step{what: fmt.Sprintf("account %q (%s)", a.Name, a.Scope), path: "/v1/accounts/" + url.PathEscape(a.Scope), recordings: "scope=" + url.QueryEscape(a.Scope)})
 		}
 	}
 	return steps, extra, nil
@@ -134,7 +134,7 @@ type difference struct {
 
 func (d *difference) limit(field string, had, want *int64) {
 	if want != nil || d.reset {
-		d.setLimit(field, had, want)
+		d.setLimit(field, had, limitOf(want))
 	}
 }
 
