@@ -96,6 +96,8 @@ func printStreams(out io.Writer, all []controlapi.Stream) error {
 		}
 		if v.Public {
 			access = "public"
+		} else if v.Unconfirmed {
+			access += ", until fleet confirm"
 		}
 		if v.Protected {
 			access += ", protected"
