@@ -60,9 +60,9 @@ func (r *Relay) keepRechecking(ctx context.Context) error {
 	for now := range timing.Ticks(ctx, recheckPeriod) {
 		rules, keys := r.auth.Load(), make(map[string]*token.KeySet)
 		for _, c := range r.credentials.list() {
-			current, kid, signed := grounds{rules: rules}, "", c.currentToken()
+			current, signed := grounds{rules: rules}, c.currentToken()
 			if signed != "" && c.session.Status().Grant.KeyID == "" { // otherwise the scope file has its key
-				kid, _ = token.KeyID(signed) // it has been verified
+				kid, _ := token.KeyID(signed) // it has been verified
 				if _, known := keys[kid]; !known {
 					keys[kid] = rules.Keys(ctx, now, kid)
 				}
