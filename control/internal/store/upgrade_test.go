@@ -47,7 +47,7 @@ func firstBackup(t *testing.T, name string) []byte {
 }
 
 // null is a column without a value or with its default, such as one that a later schema added.
-var null = regexp.MustCompile(`("[a-z_]+":null|"role":0),?`)
+var null = regexp.MustCompile(`("[a-z_]+":null|"(role|left_out_ms)":0),?`)
 
 // safeDefault is a column that a migration fills in where nobody has chosen. TestSafeDefaultsAreMigrated and
 // TestUpgradeOpensNothing check the values.
