@@ -84,7 +84,8 @@ func (s *Session) discover(ctx context.Context) error {
 			d.end(l)
 		}
 	}
-	if err == io.EOF || ctx.Err() != nil {
+	// A stream can learn of the end before its connection does, whose cause tells a lost publisher from one that has left.
+	if err == io.EOF || core.Ended(err) && peering.EndsSoon(ctx) || ctx.Err() != nil {
 		return nil
 	}
 	var reset *core.StreamError
