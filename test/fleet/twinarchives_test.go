@@ -164,7 +164,7 @@ func (w *twinSites) get(address string) (status int, body []byte) {
 // expectWhole demands the show as one file and as one playlist at each of some sites. It returns the addresses.
 func (w *twinSites) expectWhole(show apitypes.Timeline, sites ...testfleet.Site) (clip apitypes.Clip) {
 	w.t.Helper()
-	w.Must(w.t, "POST", "/v1/timelines/"+show.ID+"/clip", w.Account, "{}", &clip)
+	w.Must(w.t, "POST", "/v1/timelines/"+show.ID+"/clip", w.Account, `{"follow":true}`, &clip)
 	var first []byte
 	for _, s := range sites {
 		for form, address := range map[string]string{"clip": w.at(s.Archive, clip.URL), "HLS": w.at(s.HLS, clip.HLS)} {
