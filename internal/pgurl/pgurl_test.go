@@ -49,8 +49,8 @@ func TestDatabaseWithoutTLSIsExplained(t *testing.T) {
 		ours, theirs := net.Pipe()
 		go func() {
 			defer theirs.Close()
-			io.ReadFull(theirs, make([]byte, 8)) // SSLRequest
-			io.WriteString(theirs, "N")
+			_, _ = io.ReadFull(theirs, make([]byte, 8)) // SSLRequest
+			_, _ = io.WriteString(theirs, "N")
 		}()
 		return ours, nil
 	}

@@ -67,7 +67,7 @@ func TestLaterPartsReplaceNoFile(t *testing.T) {
 	server := httptest.NewServer(http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
 		w.Header().Set(apitypes.ArchiveHeader, "1")
 		w.Header().Set("Link", `<?from=9>; rel="next"`)
-		io.WriteString(w, "from "+r.URL.Query().Get("from"))
+		_, _ = io.WriteString(w, "from "+r.URL.Query().Get("from"))
 	}))
 	defer server.Close()
 	t.Chdir(t.TempDir())
