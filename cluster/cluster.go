@@ -83,7 +83,8 @@ func (c *Cluster) PrepareConnectAPI(location string) (commit func(), err error) 
 	if location != "" {
 		cfg := c.cfg
 		cfg.ConnectAPI, list = location, new(peerList)
-		if list.Source, err = cfg.list(c.own); err != nil {
+		list.Source, err = cfg.list(c.own)
+		if err != nil {
 			return nil, err
 		}
 	}

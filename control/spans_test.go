@@ -48,7 +48,8 @@ func (a *fakeArchive) report(i *instance, runs ...apitypes.ReportedRun) {
 		if err != nil {
 			i.t.Fatal(err)
 		}
-		if a.seq = orders.Seq; a.seq == 0 {
+		a.seq = orders.Seq
+		if a.seq == 0 {
 			a.kept.After = 0
 			continue
 		}

@@ -89,7 +89,8 @@ func replaceAccountKey(ctx context.Context, api *controlapi.Client, folder state
 	if err != nil || len(keys) == 0 {
 		return err
 	}
-	if record.Account, err = addKey(ctx, record.Account.ID, account); err != nil {
+	record.Account, err = addKey(ctx, record.Account.ID, account)
+	if err != nil {
 		return fmt.Errorf("add a key to the first account: %w", err)
 	}
 	if err := folder.AsOwner(func() error { return folder.Save(record) }); err != nil {

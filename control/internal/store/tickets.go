@@ -49,7 +49,8 @@ func (s *Store) Return(ctx context.Context, now time.Time, streamID, id string, 
 		}
 		t.Issued = now
 		if v.Seats != nil {
-			if p.Position, _, err = queue(ctx, tx, t, "tk_"+id, wait); err != nil || p.Position > 0 {
+			p.Position, _, err = queue(ctx, tx, t, "tk_"+id, wait)
+			if err != nil || p.Position > 0 {
 				return err
 			}
 		}
