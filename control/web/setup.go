@@ -127,8 +127,11 @@ func (o *operator) showRecording(w http.ResponseWriter, r *http.Request) (err er
 	v := recordingView{heading: o.heading(recordingPage, "streams", nil), ID: r.PostForm.Get("item"), Stream: r.PostForm.Get("stream")}
 	if from := r.PostForm.Get("from"); from != "" {
 		v.Clip, err = o.setup.RunClip(r.Context(), v.ID, from)
-	} else if v.Clip, err = o.setup.Clip(r.Context(), v.ID); err == nil {
-		v.Incomplete, err = o.setup.IncompleteRuns(r.Context(), v.ID)
+	} else {
+		v.Clip, err = o.setup.Clip(r.Context(), v.ID)
+		if err == nil {
+			v.Incomplete, err = o.setup.IncompleteRuns(r.Context(), v.ID)
+		}
 	}
 	if err == nil {
 		recordingPage.serve(w, v)
