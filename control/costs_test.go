@@ -59,13 +59,13 @@ func TestCosts(t *testing.T) {
 		i.call("POST", "/v1/fleet/heartbeat", testMeter, string(body)).want(200)
 	}
 	v := read[fleet.Overview](i.call("GET", "/v1/fleet", testOperator, "").want(200))
-	if *v.Regions[1].CostPerHour != 45 || v.CostPerHour() != 45.9 {
-		t.Errorf("an hour costs %v in us and %v in all, want 45 and 45.9", *v.Regions[1].CostPerHour, v.CostPerHour())
+	if *v.Regions[1].CostPerHour != 45 || v.CostPerHour() != (fleet.Cost{Amount: 45.9, UnpricedMbps: 100}) {
+		t.Errorf("an hour costs %v in us and %v in all, want 45 and at least 45.90", *v.Regions[1].CostPerHour, v.CostPerHour())
 	}
 	signedIn, _ := http.NewRequest("GET", "/", nil)
 	signedIn.SetBasicAuth("", testOperator)
 	page := i.call("GET", "/operator/map", "", "", "Authorization", signedIn.Header.Get("Authorization")).want(200).body
-	for _, text := range []string{"0.90 EUR an hour", "Viewers in us", ">45.00<", ">4.23<", "eu-origin → us-origin"} {
+	for _, text := range []string{"0.90 EUR an hour", "Viewers in us", ">45.00<", ">at least 45.90<", ">4.23<", "eu-origin → us-origin"} {
 		if !strings.Contains(page, text) {
 			t.Errorf("the map lacks %q", text)
 		}

@@ -68,10 +68,10 @@ func (s joinAPI) listPrices(ctx context.Context, in *params.Paging) (*priceList,
 	regions = slices.Compact(regions)
 	in.Limit = cmp.Or(in.Limit, len(regions)) // callers who do not page have always got all, which may be 3,000
 	regions, next := params.Page(*in, regions, func(id string) string { return id })
-	viewers, within, between := file.GeneralPrices()
+	general := file.GeneralTariff()
 	out := apitypes.PriceList{
 		Currency: file.Currency, Regions: []apitypes.RegionPrices{}, Next: next,
-		General: apitypes.Prices{BetweenRegions: &between, Viewers: &viewers, WithinRegion: &within},
+		General: apitypes.Prices{BetweenRegions: general.Between, Viewers: general.Viewers, WithinRegion: general.Within},
 	}
 	for _, id := range regions {
 		out.Regions = append(out.Regions, apitypes.RegionPrices{Region: id, Prices: stated[id], Members: count[id], InFile: file.HasRegion(id)})

@@ -1,6 +1,7 @@
 package control
 
 import (
+	"reflect"
 	"slices"
 	"strings"
 	"testing"
@@ -26,23 +27,24 @@ func TestPricesOfMembersReachEveryInstance(t *testing.T) {
 	cfg.Relays, cfg.FleetFile = nil, write(t, "fleet.json", pricedFleet)
 	cfg.Store = testpostgres.Start(t).Database()
 	first, second := start(t, cfg), start(t, cfg)
-	expect := func(when string, link, viewers, within float64) {
+	expect := func(when string, link, viewers float64, within *float64) {
 		t.Helper()
 		for _, i := range []*instance{first, second} {
 			eventually(t, "the prices "+when, func() bool {
 				f := i.s.tracker.Fleet()
-				return f.RegionOf("b") == "hub" && f.LinkPrice("a", "us-origin") == link && f.ViewerPrice("hub") == viewers &&
-					f.LinkPrice("a", "b") == within && f.LinkPrice("us-origin", "a") == 0.05
+				return f.RegionOf("b") == "hub" && reflect.DeepEqual(
+					[]*float64{f.LinkPrice("a", "us-origin"), f.ViewerPrice("hub"), f.LinkPrice("a", "b"), f.LinkPrice("us-origin", "a")},
+					[]*float64{&link, &viewers, within, new(0.05)})
 			})
 		}
 	}
 	first.joinWith(`{"region":"hub","prices_per_gb":{"between_regions":0,"within_region":0.003}}`, "a.example")
 	second.joinWith(`{"region":"hub"}`, "b.example")
-	expect("of the invitation", 0, 0.08, 0.003)
+	expect("of the invitation", 0, 0.08, new(0.003))
 	second.call("PATCH", "/v1/prices/hub", testOperator, `{"viewers":0.01}`).want(204)
-	expect("after a change", 0, 0.01, 0.003)
+	expect("after a change", 0, 0.01, new(0.003))
 	first.call("DELETE", "/v1/prices/hub", testOperator, "").want(204)
-	expect("of the file", 0.02, 0.08, 0)
+	expect("of the file", 0.02, 0.08, nil)
 
 	trail := first.call("GET", "/v1/changes", testOperator, "").want(200).body
 	for _, entry := range []string{`"within_region":0.003`, `"call":"set-prices","target":"prices/hub"`, `{"viewers":0.01}`, `"call":"clear-prices"`} {
@@ -73,7 +75,7 @@ func TestPricesOfMembersRefused(t *testing.T) {
 	i.call("PATCH", "/v1/prices/hub", testOperator, `{}`).want(422)
 	i.call("PATCH", "/v1/prices/hob", testOperator, `{"viewers":0}`).want(404)
 	i.call("DELETE", "/v1/prices/hob", testOperator, "").want(404)
-	if got := i.s.tracker.Fleet().ViewerPrice("hub"); got != 1 {
+	if got := *i.s.tracker.Fleet().ViewerPrice("hub"); got != 1 {
 		t.Errorf("refused calls have changed the price to %v", got)
 	}
 

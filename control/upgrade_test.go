@@ -225,6 +225,7 @@ func TestReleasedAnswers(t *testing.T) {
 		if got := read[apitypes.Costs](i.call("GET", "/v1/costs", testOperator, "").want(200)); got.Cost != 0.000003 || got.UnpricedBytes < 70_000 {
 			t.Errorf("the costs are %+v", got)
 		}
+		had.Responses["/v1/prices"]["general"] = object{"between_regions": 0.02} // 0.5.0 gave 0 for the two that the file lacks
 		for path, want := range had.Responses {
 			delete(want, "from") // the period that is judged ends at the moment of the request
 			delete(want, "to")

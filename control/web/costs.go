@@ -31,17 +31,17 @@ type costTable struct {
 }
 
 type dayCost struct {
-	cost            float64
-	bytes, unpriced int64
+	cost     float64
+	unpriced bool
 }
 
 func (d *dayCost) add(item apitypes.CostItem) {
-	d.cost, d.bytes, d.unpriced = d.cost+item.Cost, d.bytes+item.Bytes, d.unpriced+item.UnpricedBytes
+	d.cost, d.unpriced = d.cost+item.Cost, d.unpriced || item.UnpricedBytes > 0
 }
 
 type costRow struct {
 	Name   string
-	now    *float64
+	now    *fleet.Cost
 	days   [costDays]dayCost
 	shares []apitypes.CostShare // of today
 }
@@ -65,10 +65,10 @@ func costTableOf(v fleet.Overview, past apitypes.Costs, err error) *costTable {
 		return rows[name]
 	}
 	for _, r := range v.Regions {
-		row(r.ID, "", "").now = r.CostPerHour
+		row(r.ID, "", "").now = new(r.PerHour())
 	}
 	for _, l := range v.PaidLinks() {
-		row("", l.From, l.To).now = l.CostPerHour
+		row("", l.From, l.To).now = new(l.PerHour())
 	}
 	for _, item := range past.Items {
 		age := int(today.Sub(item.Day) / (24 * time.Hour))
@@ -93,13 +93,13 @@ func (r costRow) Now() string {
 	if r.now == nil {
 		return unknown
 	}
-	return words.Money(*r.now)
+	return r.now.String()
 }
 
 // Day is the cost of the day that was so many days ago.
 func (r costRow) Day(age int) string {
 	d := r.days[age]
-	return words.PartlyPriced(d.cost, d.bytes, d.unpriced)
+	return words.PartlyPriced(d.cost, d.unpriced)
 }
 
 // costShare is an account's part of a row.

@@ -9,7 +9,6 @@ import (
 	"github.com/moqmesh/moqmesh/control/internal/accountuse"
 	kinds "github.com/moqmesh/moqmesh/internal/condition"
 	"github.com/moqmesh/moqmesh/internal/fleet"
-	words "github.com/moqmesh/moqmesh/internal/text"
 )
 
 var homePage = newDashboard("home")
@@ -151,4 +150,4 @@ func (v operatorView) FirstCertificate() (first *certificateView) {
 }
 
 // HourlyCost is that of all traffic at the present rates.
-func (v operatorView) HourlyCost() string { return words.Money(v.CostPerHour()) }
+func (v operatorView) HourlyCost() string { return v.CostPerHour().In(v.Currency + " an hour") }

@@ -246,7 +246,7 @@ func (b branch) Spending() string {
 	if b.Link.CostPerHour == nil {
 		return ""
 	}
-	return words.Money(*b.Link.CostPerHour) + " " + b.currency + " an hour"
+	return b.Link.PerHour().In(b.currency + " an hour")
 }
 
 // Weight is the width of the link's line: 0 = it is down, 1 = idle or unknown, and one more for each power of ten of

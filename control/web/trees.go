@@ -103,7 +103,7 @@ func newLinkBill(v fleet.Overview) *linkBill {
 	}
 	t := *v.CheapestTrees
 	money := func(cost float64) string { return words.Money(cost) + " " + v.Currency }
-	bill := &linkBill{Trees: t, Summary: fleet.PlanSummary(t), Budget: fleet.BudgetSummary(t), Measured: money(fleet.CostBetweenRegions(v))}
+	bill := &linkBill{Trees: t, Summary: fleet.PlanSummary(t), Budget: fleet.BudgetSummary(t), Measured: fleet.CostBetweenRegions(v).In(v.Currency)}
 	if t.Streams == 0 {
 		return bill
 	}

@@ -24,8 +24,8 @@ type copies struct {
 	reached []bool // the origin has the stream
 }
 
-// copiesOf returns the copies that the audience of a stream needs, and what a gigabyte of them costs.
-func (s *topology) copiesOf(d Demand) (c copies, price float64) {
+// copiesOf returns the copies that the audience of a stream needs, and what they cost for each Mbit/s and hour.
+func (s *topology) copiesOf(d Demand) (c copies, cost Cost) {
 	c = copies{topology: s, parents: s.parentsFor(d), viewers: make([]int, len(s.regions)), reached: make([]bool, len(s.regions))}
 	for id, count := range d.Viewers {
 		if n := s.nodes[id]; n != nil && !n.lost {
@@ -36,46 +36,49 @@ func (s *topology) copiesOf(d Demand) (c copies, price float64) {
 		if c.viewers[i] == 0 {
 			continue
 		}
-		price += s.edgePrice(r)
+		cost = cost.Plus(CostOf(1, 1, s.edgePrice(r)))
 		for at := i; at != noParent && !c.reached[at]; at = c.parents[at] {
 			c.reached[at] = true
-			price += c.linkPrice(at)
+			cost = cost.Plus(CostOf(1, 1, c.linkPrice(at)))
 		}
 	}
-	return c, price
+	return c, cost
 }
 
-// CopyPrice returns what a gigabyte of a stream costs on the links to the regions in which it is watched, and to one edge of
+// CopyCost returns what an hour of a stream of 1 Mbit/s costs on the links to the regions in which it is watched, and to one edge of
 // each.
-func (s *topology) CopyPrice(d Demand) float64 {
-	_, price := s.copiesOf(d)
-	return price
+func (s *topology) CopyCost(d Demand) Cost {
+	_, cost := s.copiesOf(d)
+	return cost
 }
 
-// edgePrice returns the price of a gigabyte from a region's origin to the relay that serves a viewer.
-func (s *topology) edgePrice(r *region) float64 {
+// noLink is the price of a step that needs no link.
+var noLink = new(0.0)
+
+// edgePrice returns the price of a gigabyte from a region's origin to the relay that serves a viewer; nil = it is not stated.
+func (s *topology) edgePrice(r *region) *float64 {
 	if r.OriginServes {
-		return 0
+		return noLink
 	}
 	return s.file.RegionPrice(r.ID, r.ID)
 }
 
-// linkPrice returns the price of a gigabyte from the parent of a region.
-func (c copies) linkPrice(at int) float64 {
+// linkPrice returns the price of a gigabyte from the parent of a region; nil = it is not stated.
+func (c copies) linkPrice(at int) *float64 {
 	if c.parents[at] == noParent {
-		return 0
+		return noLink
 	}
 	return c.file.RegionPrice(c.regions[c.parents[at]].ID, c.regions[at].ID)
 }
 
-// missing returns for each region what a gigabyte costs on the links that a first viewer there would add.
+// missing returns for each region what a gigabyte costs on the links that a first viewer there would add, as far as they have a price.
 func (c copies) missing() []float64 {
 	prices, known := make([]float64, len(c.regions)), slices.Clone(c.reached)
 	var toOrigin func(at int) float64
 	toOrigin = func(at int) float64 {
 		if !known[at] && c.parents[at] != noParent {
 			known[at] = true // before the call, which then ends even if a stale plan leaves a loop
-			prices[at] = c.linkPrice(at) + toOrigin(c.parents[at])
+			prices[at] = *cmp.Or(c.linkPrice(at), noLink) + toOrigin(c.parents[at])
 		}
 		return prices[at]
 	}
@@ -84,7 +87,7 @@ func (c copies) missing() []float64 {
 	}
 	for i, r := range c.regions {
 		if c.viewers[i] == 0 {
-			prices[i] += c.edgePrice(r)
+			prices[i] += *cmp.Or(c.edgePrice(r), noLink)
 		}
 	}
 	return prices

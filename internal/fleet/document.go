@@ -154,6 +154,8 @@ type RegionFull struct {
 	Nodes     []NodeFull `json:"nodes"`
 	// CostPerHour is the price of what it sends to viewers, at the present rate.
 	CostPerHour *float64 `json:"cost_per_hour,omitempty"`
+	// UnpricedMbps is traffic to viewers that has no price, and so is not in CostPerHour.
+	UnpricedMbps float64 `json:"unpriced_mbps,omitempty"`
 }
 
 // NodeFull is everything known about a node.
@@ -187,6 +189,10 @@ type Link struct {
 	BackMbps float64 `json:"back_mbps,omitempty"`
 	// BackCostPerHour is the part of CostPerHour that BackMbps causes.
 	BackCostPerHour float64 `json:"back_cost_per_hour,omitempty"`
-	// CostPerHour is the price of Mbps and BackMbps in money; absent = rate or price is unknown.
+	// CostPerHour is the price of Mbps and BackMbps in money; absent = the rate is unknown, or the fleet file has no prices.
 	CostPerHour *float64 `json:"cost_per_hour,omitempty"`
+	// UnpricedMbps is the part of Mbps and BackMbps that has no price, and so is not in CostPerHour.
+	UnpricedMbps float64 `json:"unpriced_mbps,omitempty"`
+	// BackUnpricedMbps is the part of UnpricedMbps that the dialling origin sends.
+	BackUnpricedMbps float64 `json:"back_unpriced_mbps,omitempty"`
 }

@@ -9,7 +9,7 @@ func TestMembersAndTheFile(t *testing.T) {
 		{ID: "e", Region: "hub", URL: "https://e/", Prices: prices},
 		{ID: "j", Region: "new", URL: "https://j/", Prices: prices},
 	})
-	if f.ViewerPrice("hub") != 8 || f.ViewerPrice("new") != 0 || f.LinkPrice("j", "a") != 2 {
+	if *f.ViewerPrice("hub") != 8 || *f.ViewerPrice("new") != 0 || *f.LinkPrice("j", "a") != 2 {
 		t.Errorf("prices are %+v, want stated ones only for the new region's viewers", f.tariffs)
 	}
 	if f.IsTransit("hub") || !file.IsTransit("hub") {

@@ -35,7 +35,5 @@ func (p statedPrice) or(general *float64) *float64 {
 	return general
 }
 
-// GeneralPrices returns the prices of a region that has none of its own: to viewers, within it and to other regions.
-func (f *File) GeneralPrices() (viewers, within, between float64) {
-	return orZero(f.usualTariff.Viewers), orZero(f.usualTariff.Within), orZero(f.usualTariff.Between)
-}
+// GeneralTariff returns that of a region that has no prices of its own. The caller must not change it.
+func (f *File) GeneralTariff() Tariff { return f.usualTariff }

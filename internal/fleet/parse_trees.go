@@ -39,7 +39,7 @@ func (p *parser) trees(f fields) {
 	p.file.TreeBudget = budget
 	if !f.has(pricesKey) {
 		p.add(f.at(treesKey), "%s needs %s", treesKey, pricesKey)
-	} else if free := p.file.unpriced(); len(free) > 0 {
+	} else if free := p.file.Unpriced(); len(free) > 0 {
 		p.add(f.at(pricesKey), "%s: no between_regions for %s, which %s needs: state it, even if it is 0",
 			pricesKey, strings.Join(free, ", "), treesKey)
 	}
@@ -63,8 +63,8 @@ func (p *parser) roundTrip(v value, what string) (uint64, bool) {
 	return 0, false
 }
 
-// unpriced returns the regions that lack a price for sending to some other region.
-func (f *File) unpriced() (regions []string) {
+// Unpriced returns the regions that lack a price for sending to some other region.
+func (f *File) Unpriced() (regions []string) {
 	for _, r := range f.Regions {
 		if t := f.tariffs[r.ID]; t.Between == nil && len(t.To) < len(f.Regions)-1 {
 			regions = append(regions, r.ID)

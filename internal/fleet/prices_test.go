@@ -1,6 +1,7 @@
 package fleet
 
 import (
+	"cmp"
 	"strings"
 	"testing"
 )
@@ -20,23 +21,24 @@ func TestPrices(t *testing.T) {
 	if err != nil {
 		t.Fatal(err)
 	}
+	none := -1.0
 	for link, want := range map[string]float64{
-		"ao ae": 0.01, "ao bo": 0.02, "ao be": 0.02, "bo ao": 0.09, "bo co": 0.05, "co bo": 0.02, "bo be": 0.01, "co ce": 0, "ao x": 0, "x ao": 0,
+		"ao ae": 0.01, "ao bo": 0.02, "ao be": 0.02, "bo ao": 0.09, "bo co": 0.05, "co bo": 0.02, "bo be": 0.01, "co ce": 0, "ao x": none, "x ao": none,
 	} {
 		sender, receiver, _ := strings.Cut(link, " ")
-		if got := f.LinkPrice(sender, receiver); got != want {
+		if got := *cmp.Or(f.LinkPrice(sender, receiver), &none); got != want {
 			t.Errorf("from %s to %s: %v, want %v", sender, receiver, got, want)
 		}
 	}
-	for region, want := range map[string]float64{"a": 0.08, "b": 0, "c": 0.08, "x": 0} {
-		if got := f.ViewerPrice(region); got != want {
+	for region, want := range map[string]float64{"a": 0.08, "b": 0, "c": 0.08, "x": none} {
+		if got := *cmp.Or(f.ViewerPrice(region), &none); got != want {
 			t.Errorf("viewers of %s: %v, want %v", region, got, want)
 		}
 	}
 	if f.Currency != "EUR" {
 		t.Errorf("currency %q", f.Currency)
 	}
-	if f, err = Parse([]byte(withPrices("null"))); err != nil || f.Currency != "" || f.LinkPrice("ao", "bo") != 0 || f.RegionOf("be") != "b" {
+	if f, err = Parse([]byte(withPrices("null"))); err != nil || f.Currency != "" || f.LinkPrice("ao", "bo") != nil || f.RegionOf("be") != "b" {
 		t.Errorf("without prices: %+v, %v", f, err)
 	}
 }

@@ -55,7 +55,10 @@ func (s *topology) quote(r *region) quote {
 	case r.Prepaid > 0 && !r.traffic.beyondPrepaid && !slices.ContainsFunc(r.serving(), unreported):
 		return quote{0, "prepaid"}
 	}
-	return quote{price: s.file.ViewerPrice(r.ID)}
+	if price := s.file.ViewerPrice(r.ID); price != nil {
+		return quote{price: *price}
+	}
+	return quote{MaxPrice, "no price"}
 }
 
 // steer orders an offer by price if the file has a latency budget, and tells players when its order matters.

@@ -94,10 +94,46 @@ func TestTrafficTowardsHome(t *testing.T) {
 	s, home := NewState(begin, f), heartbeat.PeerLink{URL: "https://a.example/", Up: true, Mbps: new(0.0), BackMbps: 800}
 	_, _ = s.Beat(begin, heartbeat.Beat{Node: "host", Seq: 1, RelayOK: true, SendMbps: 1000, Links: []heartbeat.PeerLink{home}})
 	v := s.Overview(begin)
-	if got := fmt.Sprintf("%s %.2f %.2f", v.PriceOrder[0], *v.Regions[2].CostPerHour, v.CostPerHour()); got != "host (0.005 USD a GB) 0.45 7.65" {
+	if got := fmt.Sprintf("%s %.2f %.2f", v.PriceOrder[0], *v.Regions[2].CostPerHour, v.CostPerHour().Amount); got != "host (0.005 USD a GB) 0.45 7.65" {
 		t.Errorf("first region, cost of its viewers, and total: %s", got)
 	}
 	if paid := v.PaidLinks(); len(paid) != 1 || paid[0].To != "host" || *paid[0].CostPerHour != 7.2 {
 		t.Errorf("%+v, want only what is pulled from host", paid)
+	}
+}
+
+func TestRegionWithoutAPriceIsNotTheCheapest(t *testing.T) {
+	f, err := Parse(fmt.Appendf(nil, strings.Replace(pricedFleet, `"viewers": 0.08,`, "", 1), `"latency_budget_ms": 25,`))
+	if err != nil {
+		t.Fatal(err)
+	}
+	s := NewState(begin, f)
+	for _, id := range []string{"cloud", "host"} {
+		_, _ = s.Beat(begin, heartbeat.Beat{Node: id, Seq: 1, RelayOK: true})
+	}
+	if got, want := fmt.Sprint(s.Overview(begin).PriceOrder), "[host (0.005 USD a GB) cloud (no price) commit (no edge is up)]"; got != want {
+		t.Errorf("the order is %s, want %s", got, want)
+	}
+}
+
+func TestHourlyCostWithoutAPrice(t *testing.T) {
+	f, err := Parse(fmt.Appendf(nil, strings.Replace(pricedFleet, `"viewers": 0.08,`, "", 1), `"near_origins": true,`))
+	if err != nil {
+		t.Fatal(err)
+	}
+	s, home := NewState(begin, f), heartbeat.PeerLink{URL: "https://a.example/", Up: true, Mbps: new(5.0), BackMbps: 800}
+	_, _ = s.Beat(begin, heartbeat.Beat{Node: "host", Seq: 1, RelayOK: true, SendMbps: 1000, Links: []heartbeat.PeerLink{home}})
+	_, _ = s.Beat(begin, heartbeat.Beat{Node: "cloud", Seq: 1, RelayOK: true, SendMbps: 105})
+	v := s.Overview(begin)
+	v.AddServices(f, []Service{{Region: "cloud", SendMbps: 10}})
+	if got, want := fmt.Sprint(v.CostPerHour(), ", ", v.CostPerHour().UnpricedMbps), "at least 0.45, 915"; got != want {
+		t.Errorf("the total, and the Mbit/s that it lacks, are %s, want %s", got, want)
+	}
+	var got []string
+	for _, l := range v.PaidLinks() {
+		got = append(got, fmt.Sprint(l.To, " ", l.PerHour(), " ", l.UnpricedMbps))
+	}
+	if got, want := fmt.Sprint(got, v.Regions[0].PerHour(), v.Regions[1].PerHour()), "[cloud no price 5 host no price 800] no price 0.00"; got != want {
+		t.Errorf("links, and two regions: %s, want %s", got, want)
 	}
 }

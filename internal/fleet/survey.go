@@ -1,6 +1,7 @@
 package fleet
 
 import (
+	"cmp"
 	"fmt"
 	"slices"
 	"time"
@@ -11,7 +12,7 @@ import (
 // Survey is what the planner of trees needs to know about a fleet. It shares nothing that changes with a [State].
 type Survey struct {
 	File    *File
-	Regions []treeplan.Region // those that can be in a plan
+	Regions []treeplan.Region // those that can be in a plan: see [Survey.Excludes]
 	LeftOut map[string]string // why the others cannot, by region
 	// RoundTrips has the latest measurements between origins, and Down the links without a session; both by [Pair] of regions.
 	RoundTrips map[[2]string]time.Duration
@@ -41,7 +42,7 @@ func (s *State) Survey(now time.Time) Survey {
 				v.Bypassed[other.ID] = true
 			}
 		}
-		if why := s.unplannable(n, reachable[n], len(v.Regions)); why != "" {
+		if why := cmp.Or(v.Excludes(n.region.ID), s.unplannable(n, reachable[n])); why != "" {
 			v.LeftOut[n.region.ID] = why
 			continue
 		}
@@ -75,14 +76,28 @@ func (s *topology) surveyLinks(now time.Time, down map[[2]string]bool) (reachabl
 	return reachable
 }
 
-// unplannable returns why an origin is left out of a plan that has some regions so far; "" = it is not.
+// Excludes returns why a region cannot be added to those of the survey; "" = it can. A plan needs the prices of both directions
+// between all its regions.
+func (v Survey) Excludes(region string) string {
+	if len(v.Regions) == treeplan.MaxRegions {
+		return fmt.Sprintf("a plan has at most %d regions", treeplan.MaxRegions)
+	}
+	for _, other := range v.Regions {
+		for _, way := range [][2]string{{region, other.ID}, {other.ID, region}} {
+			if v.File.RegionPrice(way[0], way[1]) == nil {
+				return fmt.Sprintf("there is no price from %s to %s", way[0], way[1])
+			}
+		}
+	}
+	return ""
+}
+
+// unplannable returns why the state of an origin keeps it out of a plan; "" = it does not.
 //
 // An origin of which nothing is known yet stays as it is, so that a restart of the API moves nothing. So does one whose agent
 // is silent while others are linked with it, since streams may still enter there.
-func (s *topology) unplannable(n *node, reachable bool, regions int) string {
+func (s *topology) unplannable(n *node, reachable bool) string {
 	switch kept := s.plan().Has(n.region.ID); {
-	case regions == treeplan.MaxRegions:
-		return fmt.Sprintf("a plan has at most %d regions", treeplan.MaxRegions)
 	case kept && (n.condition == Unknown || n.lost && reachable):
 		return ""
 	case n.lost:
@@ -106,7 +121,7 @@ func (v Survey) Network() treeplan.Network {
 			}
 			ends := pair(sender.ID, receiver.ID)
 			l := treeplan.Link{
-				Price: f.RegionPrice(sender.ID, receiver.ID), Mbps: float64(f.capacities[ends]) / 1e6,
+				Price: *f.RegionPrice(sender.ID, receiver.ID), Mbps: float64(f.capacities[ends]) / 1e6,
 				RoundTrip: v.RoundTrips[ends], Down: v.Down[ends],
 			}
 			if stated := f.RoundTrip(sender.ID, receiver.ID); stated > 0 {

@@ -95,6 +95,27 @@ func TestTreesNeedAllPrices(t *testing.T) {
 	}
 }
 
+func TestJoinedRegionWithoutAPriceIsInNoTree(t *testing.T) {
+	for from, want := range map[string]string{
+		`{"a": {"between_regions": 1}}`: "map[free:there is no price from free to a]",
+		`{}`:                            "map[free:there is no price from free to a paid:there is no price from a to paid]",
+	} {
+		f, err := Parse([]byte(`{"home": "a", "cheapest_trees": true, "prices_per_gb": {"currency": "USD", "from": ` + from + `},
+			"regions": [{"id": "a", "origin": {"id": "a", "url": "https://a.example/", "viewers": true}}]}`))
+		if err != nil {
+			t.Fatal(err)
+		}
+		s := NewState(begin, f.With([]Joined{
+			{ID: "free", Region: "free", URL: "https://free.example/"},
+			{ID: "paid", Region: "paid", URL: "https://paid.example/", Prices: NewStatedPrices(nil, nil, new(0.0))},
+		}))
+		s.SetPlan(&treeplan.Plan{Regions: []string{"a", "free", "paid"}})
+		if got := fmt.Sprint(s.Survey(begin).LeftOut); got != want {
+			t.Errorf("%s: left out %s, want %s", from, got, want)
+		}
+	}
+}
+
 func TestEdgesOfACordonedOriginAreOutsideTheTrees(t *testing.T) {
 	f, err := Parse([]byte(`{"home": "a", "cheapest_trees": true, ` + somePrices + `"regions": [
 		{"id": "a", "origin": {"id": "a", "url": "https://a.example/", "viewers": true}},

@@ -11,11 +11,11 @@ import (
 )
 
 // CostBetweenRegions returns what the links between regions cost an hour at their measured rates.
-func CostBetweenRegions(o Overview) (sum float64) {
+func CostBetweenRegions(o Overview) (sum Cost) {
 	regions := RegionsByRelay(o)
 	for _, l := range o.PaidLinks() {
 		if regions[l.From] != regions[l.To] {
-			sum += *l.CostPerHour
+			sum = sum.Plus(l.PerHour())
 		}
 	}
 	return sum

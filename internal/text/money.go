@@ -13,12 +13,12 @@ func Money(amount float64) string {
 	return strconv.FormatFloat(amount, 'f', 4, 64)
 }
 
-// PartlyPriced is [Money] for the cost of bytes, of which some may have had no price.
-func PartlyPriced(cost float64, bytes, unpriced int64) string {
-	switch unpriced {
-	case 0:
+// PartlyPriced is [Money] for the cost of traffic; unpriced says that some of it has no price.
+func PartlyPriced(cost float64, unpriced bool) string {
+	switch {
+	case !unpriced:
 		return Money(cost)
-	case bytes:
+	case cost == 0:
 		return "no price"
 	}
 	return "at least " + Money(cost)

@@ -31,17 +31,24 @@ func (s *Service) TreeOf(now time.Time, r store.Route) apitypes.StreamTree {
 		v.Skipped = "there is no plan for the region in which it is published"
 		return v
 	}
+	hops, fromHome := plan.Hops(stream), plan.HopsFromHome(stream, f.Home)
+	for _, hop := range slices.Concat(hops, fromHome) {
+		if f.RegionPrice(hop.From, hop.To) == nil { // the plan is older than the prices
+			v.Skipped = "there is no price from " + hop.From + " to " + hop.To
+			return v
+		}
+	}
 	v.Outside = survey.Outside(slices.Collect(maps.Keys(sighting.Viewers)))
 	_, v.Own = plan.Tree(stream.Path, stream.Source)
-	for _, hop := range plan.Hops(stream) {
-		l := apitypes.TreeLink{From: hop.From, To: hop.To, PerGB: f.RegionPrice(hop.From, hop.To), Waypoint: !slices.Contains(stream.Audience, hop.To)}
+	for _, hop := range hops {
+		l := apitypes.TreeLink{From: hop.From, To: hop.To, PerGB: *f.RegionPrice(hop.From, hop.To), Waypoint: !slices.Contains(stream.Audience, hop.To)}
 		if hop.Measured {
 			l.DelayMs, l.LateMs = milliseconds(hop.Delay), milliseconds(hop.Late)
 		}
 		v.Links, v.PerGB = append(v.Links, l), round(v.PerGB+l.PerGB)
 	}
-	for _, hop := range plan.HopsFromHome(stream, f.Home) {
-		v.FromHome = round(v.FromHome + f.RegionPrice(hop.From, hop.To))
+	for _, hop := range fromHome {
+		v.FromHome = round(v.FromHome + *f.RegionPrice(hop.From, hop.To))
 	}
 	return v
 }

@@ -47,7 +47,7 @@ func printCosts(out io.Writer, v apitypes.Costs) error {
 		}
 		line := func(account string, share float64, bytes, unpriced int64, cost float64) {
 			_, _ = fmt.Fprintf(w, "%s\t%s\t%s\t%s\t%.3f\t%s\n", // Flush reports errors
-				day, trafficName(item.Region, item.From, item.To), account, percent(&share), float64(bytes)/fleet.Gigabyte, text.PartlyPriced(cost, bytes, unpriced))
+				day, trafficName(item.Region, item.From, item.To), account, percent(&share), float64(bytes)/fleet.Gigabyte, text.PartlyPriced(cost, unpriced > 0))
 		}
 		line("all", 1, item.Bytes, item.UnpricedBytes, item.Cost)
 		for _, a := range item.Accounts {
@@ -74,14 +74,14 @@ func printPresentCosts(out io.Writer, v fleet.Overview) error {
 		return err
 	}
 	w := cli.NewTable(out, "TRAFFIC\t"+text.Printable(v.Currency)+" AN HOUR")
-	line := func(name string, cost float64) { _, _ = fmt.Fprintf(w, "%s\t%s\n", name, text.Money(cost)) } // Flush reports errors
+	line := func(name string, cost fleet.Cost) { _, _ = fmt.Fprintf(w, "%s\t%s\n", name, cost) } // Flush reports errors
 	for _, r := range v.Regions {
 		if r.CostPerHour != nil {
-			line(trafficName(r.ID, "", ""), *r.CostPerHour)
+			line(trafficName(r.ID, "", ""), r.PerHour())
 		}
 	}
 	for _, l := range v.PaidLinks() {
-		line(trafficName("", l.From, l.To), *l.CostPerHour)
+		line(trafficName("", l.From, l.To), l.PerHour())
 	}
 	line("all", v.CostPerHour())
 	return w.Flush()

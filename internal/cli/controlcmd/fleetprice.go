@@ -117,7 +117,7 @@ func printPrices(out io.Writer, list apitypes.PriceList) error {
 		case general != nil:
 			return strconv.FormatFloat(*general, 'f', -1, 64) + " (general)"
 		}
-		return "-"
+		return "no price"
 	}
 	general, notes := list.General, ""
 	w := cli.NewTable(out, "REGION\tRELAYS\tTO OTHER REGIONS\tTO VIEWERS\tWITHIN THE REGION")

@@ -57,7 +57,7 @@ func TestFleetPrice(t *testing.T) {
 	}
 	c.inviteAndJoin("--region|south|--link-price|0|--viewer-price|0.5", "https://south.example/")
 	c.inviteAndJoin("--region|hub|--transit", "https://hub.example/")
-	shows("fleet|price", "hub 1 0.02 (general) 0.08 (general) 0 (general) south 1 0 0.5 0 (general) Prices are in EUR")
+	shows("fleet|price", "hub 1 0.02 (general) 0.08 (general) no price south 1 0 0.5 no price Prices are in EUR")
 	shows("fleet|price|south|--viewer-price|0.01|--within-price|0.002", "REGION south 1 0 0.01 0.002 Prices")
 
 	// 100 viewers of 1 Mbit/s get 1,080 GB a day.

@@ -65,13 +65,13 @@ func printPlan(out io.Writer, v fleet.Overview) error {
 		return err
 	}
 	w := cli.NewTable(out, "LINKS BETWEEN REGIONS\t"+text.Printable(v.Currency)+" AN HOUR")
-	line := func(name string, cost float64) { _, _ = fmt.Fprintf(w, "%s\t%s\n", name, text.Money(cost)) } // Flush reports errors
+	line := func(name, cost string) { _, _ = fmt.Fprintf(w, "%s\t%s\n", name, cost) } // Flush reports errors
 	if t.Streams > 0 {
-		line("planned trees", t.PerHour.Planned)
-		line("cheapest possible", t.PerHour.Cheapest)
-		line("everything from home", t.PerHour.FromHome)
+		line("planned trees", text.Money(t.PerHour.Planned))
+		line("cheapest possible", text.Money(t.PerHour.Cheapest))
+		line("everything from home", text.Money(t.PerHour.FromHome))
 	}
-	line("measured", fleet.CostBetweenRegions(v))
+	line("measured", fleet.CostBetweenRegions(v).String())
 	if err := w.Flush(); err != nil {
 		return err
 	}

@@ -56,10 +56,15 @@ func (p prediction) print(to io.Writer) error {
 		head += "\t" + p.Currency + "/DAY\tAFTER"
 	}
 	table(head, p.trafficRows())
-	if cost := p.PerDay; p.Currency != "" {
-		say("\nCost: %.2f %s a day before, %.2f after: %+.2f a day, %+.2f in 30 days", cost.Before, p.Currency, cost.After, cost.After-cost.Before, 30*(cost.After-cost.Before))
-	} else {
+	switch before, after := p.Costs(); {
+	case p.Currency == "":
 		say("\nCost: unknown, as the fleet file has no prices_per_gb")
+	case p.Partial():
+		say("\nCost: %s before, %s after", before.In(p.Currency+" a day"), after)
+		list("Without a price", p.unpriced())
+	default:
+		more := after.Amount - before.Amount
+		say("\nCost: %.2f %s a day before, %.2f after: %+.2f a day, %+.2f in 30 days", before.Amount, p.Currency, after.Amount, more, 30*more)
 	}
 	for _, line := range p.ruleLines() {
 		say("%s", line)
@@ -68,6 +73,25 @@ func (p prediction) print(to io.Writer) error {
 		say("Warning: routes were still changing when the simulation ended")
 	}
 	return out.Flush()
+}
+
+// unpriced names the traffic that has no price.
+func (p prediction) unpriced() (names []string) {
+	for _, r := range p.Regions {
+		if r.Partial() {
+			names = append(names, trafficName(r.ID, "", ""))
+		}
+	}
+	for _, l := range p.Links {
+		if l.Partial() {
+			names = append(names, trafficName("", l.Receiver, l.Sender))
+		}
+	}
+	const most = 10
+	if len(names) > most {
+		names = append(names[:most], fmt.Sprintf("and %d more", len(names)-most))
+	}
+	return names
 }
 
 func (p prediction) routeRows() (rows []string) {
@@ -81,13 +105,14 @@ func (p prediction) routeRows() (rows []string) {
 }
 
 func (p prediction) trafficRows() (rows []string) {
-	add := func(from, to string, mbps, cost whatif.Change[float64], note string) {
-		if mbps.Before == mbps.After && cost.Before == cost.After {
+	add := func(from, to string, mbps whatif.Change[float64], bill whatif.Bill, note string) {
+		before, after := bill.Costs()
+		if mbps.Before == mbps.After && before == after {
 			return
 		}
 		row := fmt.Sprintf("%s\t%s\t%.1f\t%.1f\t%+.1f", from, to, mbps.Before, mbps.After, mbps.After-mbps.Before)
 		if p.Currency != "" {
-			row += fmt.Sprintf("\t%.2f\t%.2f", cost.Before, cost.After)
+			row += fmt.Sprintf("\t%s\t%s", before, after)
 		}
 		if note != "" {
 			row += "\t" + note
@@ -101,13 +126,13 @@ func (p prediction) trafficRows() (rows []string) {
 		} else if l.Spare {
 			note = "spare link"
 		}
-		add(l.Sender, l.Receiver, l.Mbps, l.PerDay, note)
+		add(l.Sender, l.Receiver, l.Mbps, l.Bill, note)
 	}
 	for _, origin := range slices.Sorted(maps.Keys(p.Publishers)) {
-		add("(publishers)", origin, p.Publishers[origin], whatif.Change[float64]{}, "")
+		add("(publishers)", origin, p.Publishers[origin], whatif.Bill{}, "")
 	}
 	for _, r := range p.Regions {
-		add(r.ID, "(viewers)", r.Mbps, r.PerDay, "")
+		add(r.ID, "(viewers)", r.Mbps, r.Bill, "")
 	}
 	return rows
 }

@@ -87,6 +87,9 @@ func (p prediction) rule(name string, r whatif.Rule, details []string) []string 
 	}
 	if p.Currency != "" {
 		head += fmt.Sprintf(" %s %.2f %s a day", verb, math.Abs(r.Saving), p.Currency)
+		if r.Partial {
+			head += ", apart from traffic without a price"
+		}
 	}
 	lines := []string{head}
 	for _, line := range details {

@@ -50,7 +50,8 @@ func (o outcome) affinity(l Load) Affinity {
 			a.Copies = effect(a.Copies.Off+off[i], a.Copies.On+on[i])
 			if way := o.ways[id]; len(way) > 1 && id != r.Origin.ID { // an origin pulls the streams of its edges anyway
 				a.Mbps = effect(a.Mbps.Off+off[i]*audiences.Mbps, a.Mbps.On+on[i]*audiences.Mbps)
-				a.Saving = round(a.Saving + (off[i]-on[i])*audiences.Mbps*gigabytesPerDay*o.file.LinkPrice(way[len(way)-2], id))
+				saved := perDay((off[i]-on[i])*audiences.Mbps, o.file.LinkPrice(way[len(way)-2], id))
+				a.Saving, a.Partial = round(a.Saving+saved.Amount), a.Partial || saved.UnpricedMbps != 0
 			}
 		}
 	}

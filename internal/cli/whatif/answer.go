@@ -18,7 +18,7 @@ type Answer struct {
 	Publishers map[string]Change[float64] `json:"publishers"`
 	Regions    []Region                   `json:"regions"`
 	Currency   string                     `json:"currency,omitempty"` // "" = no file has prices
-	PerDay     Change[float64]            `json:"cost_per_day"`
+	Bill
 	// Restless: routes were still changing when the simulation ended.
 	Restless bool `json:"restless,omitempty"`
 	// Rules is nil unless the question has WithRules.
@@ -50,26 +50,43 @@ type Link struct {
 	Spare    bool            `json:"spare,omitempty"`
 	Capacity float64         `json:"capacity_mbps,omitempty"` // 0 = not stated
 	Mbps     Change[float64] `json:"mbps"`
-	PerDay   Change[float64] `json:"cost_per_day"`
+	Bill
 }
 
 // Region is the traffic of a region's edges to viewers.
 type Region struct {
-	ID     string          `json:"id"`
-	Mbps   Change[float64] `json:"mbps"`
-	PerDay Change[float64] `json:"cost_per_day"`
+	ID   string          `json:"id"`
+	Mbps Change[float64] `json:"mbps"`
+	Bill
 }
 
-// gigabytesPerDay is what 1 Mbit/s amounts to.
-const gigabytesPerDay = 1e6 / 8 * 24 * 3600 / fleet.Gigabyte
+// Bill is what some traffic costs.
+type Bill struct {
+	PerDay Change[float64] `json:"cost_per_day"`
+	// UnpricedMbps is the traffic that has no price, and so is not in PerDay.
+	UnpricedMbps Change[float64] `json:"unpriced_mbps,omitzero"`
+}
+
+// Costs returns those of a day.
+func (b Bill) Costs() (before, after fleet.Cost) {
+	return fleet.Cost{Amount: b.PerDay.Before, UnpricedMbps: b.UnpricedMbps.Before}, fleet.Cost{Amount: b.PerDay.After, UnpricedMbps: b.UnpricedMbps.After}
+}
+
+// Partial reports whether some traffic has no price, before or after.
+func (b Bill) Partial() bool { return b.UnpricedMbps != Change[float64]{} }
+
+func (b *Bill) add(before, after fleet.Cost) {
+	b.PerDay = rounded(b.PerDay.Before+before.Amount, b.PerDay.After+after.Amount)
+	b.UnpricedMbps = rounded(b.UnpricedMbps.Before+before.UnpricedMbps, b.UnpricedMbps.After+after.UnpricedMbps)
+}
+
+const hoursPerDay = 24
+
+// perDay returns what a rate costs in a day at the price of a gigabyte; nil = there is none.
+func perDay(mbps float64, price *float64) fleet.Cost { return fleet.CostOf(mbps, hoursPerDay, price) }
 
 func rounded(before, after float64) Change[float64] {
 	return Change[float64]{round(before), round(after)}
-}
-
-// priced returns rates, and what they cost in a day at the prices of a gigabyte.
-func priced(before, after, priceBefore, priceAfter float64) (mbps, perDay Change[float64]) {
-	return rounded(before, after), rounded(before*gigabytesPerDay*priceBefore, after*gigabytesPerDay*priceAfter)
 }
 
 func compare(was, is outcome) Answer {
@@ -81,18 +98,19 @@ func compare(was, is outcome) Answer {
 		a.Routes = append(a.Routes, Route{id, Change[[]string]{was.ways[id], is.ways[id]}})
 	}
 	for _, id := range union(regionsOf(was.file), regionsOf(is.file)) {
-		r := Region{ID: id}
-		r.Mbps, r.PerDay = priced(was.viewers[id], is.viewers[id], was.file.ViewerPrice(id), is.file.ViewerPrice(id))
+		r := Region{ID: id, Mbps: rounded(was.viewers[id], is.viewers[id])}
+		r.add(perDay(was.viewers[id], was.file.ViewerPrice(id)), perDay(is.viewers[id], is.file.ViewerPrice(id)))
 		a.Regions = append(a.Regions, r)
-		a.PerDay = rounded(a.PerDay.Before+r.PerDay.Before, a.PerDay.After+r.PerDay.After)
+		a.add(r.Costs())
 	}
 	links := directions(slices.Concat(was.links, is.links))
 	for _, ends := range slices.SortedFunc(maps.Keys(links), func(a, b [2]string) int { return slices.Compare(a[:], b[:]) }) {
 		l := links[ends]
-		l.Mbps, l.PerDay = priced(was.flows[ends], is.flows[ends], was.file.LinkPrice(ends[0], ends[1]), is.file.LinkPrice(ends[0], ends[1]))
+		l.Mbps = rounded(was.flows[ends], is.flows[ends])
+		l.add(perDay(was.flows[ends], was.file.LinkPrice(ends[0], ends[1])), perDay(is.flows[ends], is.file.LinkPrice(ends[0], ends[1])))
 		if l.Mbps != (Change[float64]{}) {
 			a.Links = append(a.Links, l)
-			a.PerDay = rounded(a.PerDay.Before+l.PerDay.Before, a.PerDay.After+l.PerDay.After)
+			a.add(l.Costs())
 		}
 	}
 	slices.SortStableFunc(a.Links, func(a, b Link) int { return cmp.Compare(b.Mbps.After-b.Mbps.Before, a.Mbps.After-a.Mbps.Before) })

@@ -3,6 +3,7 @@ package whatif
 import (
 	"maps"
 	"slices"
+	"strings"
 	"time"
 
 	"github.com/moqmesh/moqmesh/internal/fleet"
@@ -21,7 +22,7 @@ type CheapestTrees struct {
 	PerDay   Effect  `json:"cost_per_day"`
 	Cheapest float64 `json:"cheapest_per_day"`  // without regard to delay and capacity
 	FromHome float64 `json:"from_home_per_day"` // if every region pulled every stream from home
-	// Share is the saving as a part of the cost of all traffic without the rule, that to viewers included.
+	// Share is the saving as a part of the cost of all priced traffic without the rule, that to viewers included.
 	Share float64      `json:"share_of_bill"`
 	Curve []CurvePoint `json:"curve,omitempty"`
 	// UnknownPairs counts the pairs of regions whose round trip is unknown. Under a budget, trees take no detour over them.
@@ -51,6 +52,9 @@ func (o outcome) cheapestTrees(m *mesh, observe func(*fleet.File) outcome) Cheap
 		return c
 	case len(f.Regions) == 1:
 		c.Skipped = "the fleet has one region"
+		return c
+	case len(f.Unpriced()) > 0:
+		c.Skipped = "it needs between_regions for " + strings.Join(f.Unpriced(), ", ")
 		return c
 	}
 	on := c.drawCurve(o, m, budget)
@@ -124,7 +128,7 @@ func (o outcome) priceTrees(streams []treeplan.Stream, index map[string]int, hop
 		}
 		for _, hop := range slices.Backward(hops(s)) {
 			mbps[hop.From] = max(mbps[hop.From], mbps[hop.To])
-			p.PerDay += mbps[hop.To] * gigabytesPerDay * o.file.RegionPrice(hop.From, hop.To)
+			p.PerDay += perDay(mbps[hop.To], o.file.RegionPrice(hop.From, hop.To)).Amount
 			if hop.From != s.Source {
 				via[hop.From] = true
 			}
@@ -140,14 +144,14 @@ func (o outcome) priceTrees(streams []treeplan.Stream, index map[string]int, hop
 func anyRelay(string) bool { return true }
 
 // betweenRegions returns what it costs a day that some relays pull from other regions.
-func (o outcome) betweenRegions(pulls func(relay string) bool) (perDay float64) {
+func (o outcome) betweenRegions(pulls func(relay string) bool) (cost float64) {
 	for ends, mbps := range o.flows {
 		sender, receiver := ends[0], ends[1]
 		if sender != Publishers && o.file.RegionOf(sender) != o.file.RegionOf(receiver) && pulls(receiver) {
-			perDay += mbps * gigabytesPerDay * o.file.LinkPrice(sender, receiver)
+			cost += perDay(mbps, o.file.LinkPrice(sender, receiver)).Amount
 		}
 	}
-	return perDay
+	return cost
 }
 
 func budgetMs(budget time.Duration) *int64 {

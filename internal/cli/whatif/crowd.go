@@ -61,12 +61,13 @@ func (c *crowd) seat(viewers float64, from, to, edge string) {
 }
 
 // linksPerDay returns what the copies cost that viewers in some regions need. edges has an edge of each region.
-func (c *crowd) linksPerDay(state *fleet.State, viewers map[string]float64, edges map[string]string) float64 {
+func (c *crowd) linksPerDay(state *fleet.State, viewers map[string]float64, edges map[string]string) fleet.Cost {
 	d, most := fleet.Demand{Path: c.Name, Region: c.Region, Viewers: make(map[string]int)}, 0.0
 	for region, count := range viewers {
 		if count > 0 {
 			d.Viewers[edges[region]], most = 1, max(most, count)
 		}
 	}
-	return state.CopyPrice(d) * min(most, 1) * c.Mbps * gigabytesPerDay
+	each, mbps := state.CopyCost(d), min(most, 1)*c.Mbps
+	return fleet.Cost{Amount: each.Amount * mbps * hoursPerDay, UnpricedMbps: each.UnpricedMbps * mbps}
 }

@@ -67,8 +67,9 @@ func (o outcome) nearOrigins(streams []Stream, observe func(*fleet.File) outcome
 		off, on = on, off
 	}
 	n.Local, n.Remote = effect(off.local, on.local), effect(off.remote, on.remote)
-	cost := compare(off, on).PerDay
-	n.Saving = round(cost.Before - cost.After)
+	both := compare(off, on)
+	n.Saving = round(both.PerDay.Before - both.PerDay.After)
+	n.Partial = slices.ContainsFunc(both.Links, func(l Link) bool { return l.UnpricedMbps.Before != l.UnpricedMbps.After })
 	return n
 }
 

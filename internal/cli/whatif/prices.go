@@ -68,6 +68,12 @@ func (o outcome) prices(streams []Stream, roundTrips map[[2]string]time.Duration
 		p.Skipped = `it needs prices_per_gb and the selection "regions"`
 		return p
 	}
+	for _, r := range f.Regions {
+		if !r.Transit && f.ViewerPrice(r.ID) == nil {
+			p.Skipped = "viewers in " + r.ID + " have no price"
+			return p
+		}
+	}
 	state, beats := o.reportTo(&f)
 	p.FirstOrder = state.Overview(epoch).PriceOrder
 	edges := make(map[string]string) // one of each region, since only the sums of regions count
@@ -97,14 +103,15 @@ func (o outcome) prices(streams []Stream, roundTrips map[[2]string]time.Duration
 		}
 	}
 	for _, c := range crowds {
-		p.Links = effect(p.Links.Off+c.linksPerDay(state, c.nearest, edges), p.Links.On+c.linksPerDay(state, c.sent, edges))
+		off, on := c.linksPerDay(state, c.nearest, edges), c.linksPerDay(state, c.sent, edges)
+		p.Links, p.Partial = effect(p.Links.Off+off.Amount, p.Links.On+on.Amount), p.Partial || off.UnpricedMbps+on.UnpricedMbps > 0
 	}
 	p.Saving = round(p.Links.Off - p.Links.On)
 	p.Order, p.Mbps = state.Overview(epoch).PriceOrder, make(map[string]Effect)
 	for _, r := range f.Regions {
 		billed := func(mbps float64) float64 { return max(0, mbps-float64(r.Prepaid)/1e6) }
 		p.Mbps[r.ID] = effect(o.viewers[r.ID], sent[r.ID])
-		p.Saving = round(p.Saving + (billed(o.viewers[r.ID])-billed(sent[r.ID]))*gigabytesPerDay*f.ViewerPrice(r.ID))
+		p.Saving = round(p.Saving + perDay(billed(o.viewers[r.ID])-billed(sent[r.ID]), f.ViewerPrice(r.ID)).Amount)
 	}
 	return p
 }

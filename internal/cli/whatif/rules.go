@@ -15,6 +15,8 @@ type Rule struct {
 	Enabled bool    `json:"enabled"`           // in the fleet file
 	Skipped string  `json:"skipped,omitempty"` // why there are no figures
 	Saving  float64 `json:"saving_per_day"`    // negative = it costs money
+	// Partial says that the rule also affects traffic without a price, which Saving leaves out.
+	Partial bool `json:"partial,omitempty"`
 }
 
 // Effect is a figure without a rule and with it.

@@ -8,6 +8,9 @@ import (
 	"time"
 )
 
+// gigabytesPerDay is what 1 Mbit/s amounts to.
+const gigabytesPerDay = 10.8
+
 const listPrices = `"prices_per_gb": {"currency": "USD", "viewers": 0.08, "between_regions": 0.02, "within_region": 0.01, "from": {"r1": {"viewers": 0.01}}}`
 
 // Four viewers who choose among four edges at random use 4(1 - 0.75⁴) = 2.73 of them.

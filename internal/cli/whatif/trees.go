@@ -52,7 +52,7 @@ func (n network) survey(roundTrips map[[2]string]time.Duration) fleet.Survey {
 		for _, e := range r.Edges {
 			v.Bypassed[e.ID] = cordoned && r.ID != f.Home
 		}
-		if n.has(r.Origin.ID) && len(v.Regions) < treeplan.MaxRegions {
+		if n.has(r.Origin.ID) && v.Excludes(r.ID) == "" {
 			v.Regions = append(v.Regions, treeplan.Region{ID: r.ID, Leaf: cordoned, Joined: r.Origin.Joined, Source: r.ID == f.Home})
 		}
 	}

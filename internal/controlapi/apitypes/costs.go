@@ -2,7 +2,7 @@ package apitypes
 
 import "time"
 
-// Costs is what the traffic of a fleet cost, at the prices that the fleet file has now.
+// Costs is what the traffic of a fleet cost, at the prices of its time.
 type Costs struct {
 	Currency string     `json:"currency" doc:"ISO 4217"`
 	From     time.Time  `json:"from" doc:"the first day (UTC)"`
