@@ -159,8 +159,8 @@ func (m *monitor) judge() {
 		if m.health.err == nil && m.health.last.After(due) && m.health.last.Before(client.last) {
 			m.violation("%s has failed for %v, and the health address answers 200", name, showWithin)
 		}
-		if m.api.err == nil && min(m.api.last.Sub(m.api.since), m.api.last.Sub(client.since)) >= m.alertWithin() && !m.alerted(client.since) {
-			m.violation("%s has failed for %v while the API lived, and there is no alert", name, m.alertWithin())
+		if m.api.err == nil && min(m.api.last.Sub(m.api.since), m.api.last.Sub(client.since)) >= showWithin && !m.alerted(client.since) {
+			m.violation("%s has failed for %v while the API lived, and there is no alert", name, showWithin)
 		}
 	}
 	if status, ok := errors.AsType[statusError](m.health.err); ok && status.code != http.StatusServiceUnavailable {
@@ -178,15 +178,6 @@ func (m *monitor) judge() {
 			m.violation("the alert %s about %q has not ended, although its condition has", d.Type, d.Node)
 		}
 	}
-}
-
-// alertWithin is how soon an outage has to show as an alert. While PostgreSQL is down, an instance sends none until the lease on the lead
-// has run out.
-func (m *monitor) alertWithin() time.Duration {
-	if m.onPostgres.Load() {
-		return showWithin + 5*time.Second
-	}
-	return showWithin
 }
 
 func (m *monitor) noteRestore() {

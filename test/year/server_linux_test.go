@@ -49,7 +49,6 @@ type server struct {
 	first    up.Summary   // what the first start has printed
 
 	authorityDown atomic.Bool
-	onPostgres    atomic.Bool
 	folder        atomic.Pointer[state.Folder]
 	process       *testproc.Process
 }
@@ -88,7 +87,6 @@ func (s *server) writeSettings(more string) {
 
 // adoptSettings keeps the store that "moqmesh move" has written into up.toml in all later versions of it.
 func (s *server) adoptSettings() {
-	s.onPostgres.Store(true)
 	s.settings += regexp.MustCompile(`(?m)^.*store_file.*\n`).FindString(golden.Read(s.t, s.path(state.SettingsFile)))
 }
 

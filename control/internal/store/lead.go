@@ -15,7 +15,7 @@ const leadPeriod = 2 * time.Second
 const lease = 10 * time.Second
 
 // Leads reports whether this instance does what must be done once, such as sending an alert. With an SQLite file it
-// always does. If the store has been unreachable for a while, every instance leads: twice is better than never.
+// always does. While the store is unreachable the leader stays, and after a lease every instance leads: twice is better than never.
 func (s *database) Leads() bool { return s.Term() != 0 }
 
 // Many reports whether several instances may share the store.
@@ -122,9 +122,11 @@ func (l *lead) take(asked, now time.Time, holds bool, err error) {
 	}
 }
 
-// leads is false if no request was made for a while: another instance may lead by now.
+// leads is false if no request was made for a while: another instance may lead by now. A leader whose requests fail stays one, since it
+// has to send the alert about that just when its lease runs out.
 func (l *lead) leads(now time.Time) bool {
-	if !l.failing.IsZero() && l.failed.Sub(l.failing) >= lease {
+	stays := l.holds && within(l.failing, l.answered) && !within(now, l.yielded)
+	if !l.failing.IsZero() && (stays || l.failed.Sub(l.failing) >= lease) {
 		return within(now, l.failed)
 	}
 	return l.holds && within(now, l.answered) && !within(now, l.yielded)

@@ -9,7 +9,7 @@ import (
 )
 
 // TestLease: the lead ends with the lease, and comes back only with an answer. While nobody
-// can be asked everybody leads.
+// can be asked the leader stays, and after a lease everybody leads.
 func TestLease(t *testing.T) {
 	var l lead
 	at := func(s int) time.Time { return noon.Add(time.Duration(s) * time.Second) }
@@ -32,6 +32,10 @@ func TestLease(t *testing.T) {
 		{121, yes, 3},
 		{122, down, 3}, // one failure changes nothing
 		{123, yes, 3},
+		{125, down, 3},
+		{133, down, 3}, // the alert about the store is due now, so the leader stays
+		{135, down, 3},
+		{137, no, 0},
 	} {
 		now := at(step.at)
 		if step.answer != nothing {
