@@ -132,7 +132,7 @@ func (f keyFile) inForce(now time.Time, kid string, set *token.KeySet, err error
 		f.faulty.Store(nil)
 	} else if since := f.faulty.Load(); since == nil {
 		f.faulty.Store(&now)
-	} else if now.Sub(*since) >= replaceTime && (errors.Is(err, fs.ErrNotExist) || !f.names(kid)) {
+	} else if now.Sub(*since) >= replaceTime && (errors.Is(err, fs.ErrNotExist) || !f.names(set, kid)) {
 		return noKeys, nil
 	}
 	if set != nil {
@@ -141,7 +141,9 @@ func (f keyFile) inForce(now time.Time, kid string, set *token.KeySet, err error
 	return nil, err
 }
 
-func (f keyFile) names(kid string) bool {
+// names reports whether the newest content has the id of the key that verifies a token with a kid. A lone key verifies any kid, so the
+// set has to confirm it, and a key without an id is never named.
+func (f keyFile) names(set *token.KeySet, kid string) bool {
 	content := f.content.Load()
-	return content != nil && len(bytes.TrimSpace(*content)) > 0 && bytes.Contains(*content, []byte(kid))
+	return set != nil && set.Has(kid) && !set.Has("") && content != nil && bytes.Contains(*content, []byte(`"`+kid+`"`))
 }

@@ -404,3 +404,31 @@ func TestKeyThatHasLeftAnInvalidFile(t *testing.T) {
 		}
 	}
 }
+
+// The holder of a key chooses the kid of its tokens, and a lone key verifies any.
+func TestTokenCannotKeepItsKeyInAnInvalidFile(t *testing.T) {
+	jwk := func(kid string) string {
+		return fmt.Sprintf(`{"kty":"oct","alg":"HS256","kid":%q,"k":%q}`, kid, b64(strings.Repeat("s", 32)))
+	}
+	for _, c := range []struct{ key, token string }{{"key-1", "key-1"}, {"key-1", "key-10"}, {"key-1", ""}, {"", ""}, {"", "keys"}} {
+		signer, err := token.ParseKey([]byte(jwk(c.token)))
+		if err != nil {
+			t.Fatal(err)
+		}
+		path := filepath.Join(t.TempDir(), "key.jwk")
+		write := func(content string) {
+			if err := os.WriteFile(path, []byte(content), 0o600); err != nil {
+				t.Fatal(err)
+			}
+		}
+		write(jwk(c.key))
+		a := mustNew(t, Config{Key: path})
+		write(`{"keys": [{"kid": "key-10", "use": "",}]}`)
+		if err := admits(t, a, noon, signer); err != nil {
+			t.Errorf("%+v, while the file may be half written: %v", c, err)
+		}
+		if admits(t, a, noon.Add(replaceTime), signer) == nil {
+			t.Errorf("%+v: the deleted key still works", c)
+		}
+	}
+}
