@@ -216,6 +216,8 @@ func (s gate) tokenHolder(key string, publishers bool) (c caller, err error) {
 	claims, scope, err := t.Verify(time.Now(), key)
 	if refused, ok := errors.AsType[*token.Error](err); ok && refused.Code == token.Closed {
 		return c, store.ErrEnded
+	} else if ok && refused.Code == token.Expired {
+		return c, errExpired
 	}
 	if err != nil || claims.ID == "" || len(claims.Publish) > 0 && !publishers || tokenid.IsClip(claims.ID) {
 		return c, access.ErrDenied
@@ -225,6 +227,10 @@ func (s gate) tokenHolder(key string, publishers bool) (c caller, err error) {
 	}
 	return caller{scope: scope, tokenID: claims.ID, claims: claims}, nil
 }
+
+// errExpired is a denial with its reason, which only the holder of a genuine token gets.
+var errExpired = errors.Join(access.ErrDenied, problem(http.StatusUnauthorized,
+	"the token has expired, because it has reached its ends_at or was not renewed in time: get a new one from whoever issued it"))
 
 // lacks says what a refused request was missing. Viewers are not listed: their tokens expire all the time.
 var lacks = map[credential]string{

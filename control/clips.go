@@ -50,7 +50,7 @@ func (s recordingAPI) clip(ctx context.Context, in *clipRequest) (*oneClip, erro
 	}
 	about(ctx, "recordings", in.ID)
 	source := clipSource{id: in.ID, scope: scope, stream: r.Stream, broadcast: r.Broadcast, run: r.Run, archives: archives, growing: r.Live, end: atDate(now())}
-	source.length = now().Sub(r.First)
+	source.length, source.last = now().Sub(r.First), r.Last
 	return s.issueClip(ctx, source, in.Body)
 }
 
@@ -62,8 +62,25 @@ type clipSource struct {
 	run                      string
 	archives                 []string
 	growing                  bool
-	length                   time.Duration     // of a source that is growing
+	length                   time.Duration     // of a timeline, or of a run that is growing
+	last                     time.Time         // when its last frame arrived
 	end                      position.Position // of a source that is growing: a date, or an offset from its start
+}
+
+// checkStart refuses a clip that would begin after the end of a finished source. Only its archive knows the length of a run.
+func (c clipSource) checkStart(from position.Position) error {
+	var end string
+	switch {
+	case c.growing || from.FromEnd:
+		return nil
+	case !from.Date.IsZero() && from.Date.After(c.last):
+		end = c.last.UTC().Format(time.RFC3339)
+	case c.timeline != "" && from.Offset > 0 && from.Offset >= c.length:
+		end = c.length.String()
+	default:
+		return nil
+	}
+	return problem(http.StatusBadRequest, "from lies beyond the end of the recording: want a position before "+end)
 }
 
 func atDate(date time.Time) position.Position { return position.Position{Set: true, Date: date} }
@@ -96,6 +113,9 @@ func (s recordingAPI) issueClip(ctx context.Context, source clipSource, body *cl
 		return nil, problem(http.StatusBadRequest, "off_air: a timeline has only what was on the air; ask for a clip of one of its recordings")
 	}
 	span, err := asked.span(source.end, source.growing)
+	if err == nil {
+		err = source.checkStart(span.From)
+	}
 	if err != nil {
 		return nil, err
 	}

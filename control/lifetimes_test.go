@@ -45,7 +45,26 @@ func TestNoRenewalPassesTheEnd(t *testing.T) {
 			d = i.renewed(d)
 		}
 		i.call("POST", "/v1/tokens/"+role, key, fmt.Sprintf(`{"stream":%q,"ends_at":%d}`, stream, end-200)).want(400)
-		i.call("POST", "/v1/tokens/"+role, key, fmt.Sprintf(`{"stream":%q,"ends_at":%d000}`, stream, end)).want(400) // milliseconds
+		refusal := i.call("POST", "/v1/tokens/"+role, key, fmt.Sprintf(`{"stream":%q,"ends_at":%d000}`, stream, end)).want(400).body
+		if !strings.Contains(refusal, "milliseconds") {
+			t.Errorf("an end in milliseconds gets %s", refusal)
+		}
+	}
+}
+
+func TestRenewalOfAnEndedTicketSaysWhy(t *testing.T) {
+	i := start(t, settings(t))
+	_, key := i.account()
+	ticket := i.claims(i.issue("viewer", key, i.stream(key, `{"namespace":"cam"}`), "").Token)
+	ticket.IssuedAt, ticket.Expires = now().Add(-time.Hour), now().Add(-time.Minute)
+	ended, err := i.s.docs.Snapshot().Signer(now()).Sign(ticket)
+	if err != nil {
+		t.Fatal(err)
+	}
+	for jwt, want := range map[string]string{ended: "has expired", ended[:len(ended)-8] + "AAAAAAAA": "missing or wrong"} {
+		if refusal := i.call("POST", "/v1/tokens/refresh", jwt, "").want(401).body; !strings.Contains(refusal, want) {
+			t.Errorf("got %s, want %q", refusal, want)
+		}
 	}
 }
 

@@ -37,7 +37,7 @@ type viewerRequest struct {
 		Stream     string `json:"stream" maxLength:"200" doc:"st_…"`
 		Subject    string `json:"subject,omitempty" maxLength:"128" doc:"the account's id for the viewer, who gets one seat; default: random"`
 		TTL        int64  `json:"ttl_s,omitempty" minimum:"10" maximum:"604800" doc:"lifetime of the token in seconds; with a later ends_at its holder can renew it; default: until ends_at, or without that as the API is set"`
-		EndsAt     int64  `json:"ends_at,omitempty" minimum:"1" maximum:"99999999999" doc:"the time that no renewal passes, in Unix seconds; default: the end of ttl_s, or without that in a day"`
+		EndsAt     int64  `json:"ends_at,omitempty" minimum:"1" doc:"the time that no renewal passes, in Unix seconds; default: the end of ttl_s, or without that in a day"`
 		Ticket     string `json:"ticket,omitempty" maxLength:"64" doc:"from the last response, if that was to wait"`
 		Address    string `json:"address,omitempty" maxLength:"64" doc:"IP address of the viewer, to choose relays nearby; not stored"`
 		Rewind     bool   `json:"rewind,omitempty" doc:"this token rewinds the shows that are live while it is valid, even if others do not; its renewals do not"`

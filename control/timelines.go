@@ -70,7 +70,7 @@ func (s recordingAPI) timelineClip(ctx context.Context, in *timelineClipRequest)
 	about(ctx, "timelines", in.ID)
 	source := clipSource{id: in.ID, scope: scope, stream: t.Stream, broadcast: t.Broadcast, end: atDate(now()), growing: t.State != apitypes.TimelineEnded}
 	chosen := s.reachable(copies)
-	source.length = chosen.End()
+	source.length, source.last = chosen.End(), t.Last
 	if t.State == apitypes.TimelineLive { // its archive reports the length only now and then
 		source.length += now().Sub(t.Last)
 	}

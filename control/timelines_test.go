@@ -103,6 +103,24 @@ func TestClipsOfTimelines(t *testing.T) {
 	}
 }
 
+func TestClipBeyondTheEndIsRefused(t *testing.T) {
+	i := start(t, settings(t))
+	scope, key := i.account()
+	i.stream(key, `{"namespace":"cam"}`)
+	show := "timelines/" + i.reportShow(scope+"/cam", "show", time.Date(2026, 12, 29, 18, 30, 0, 0, time.UTC), false)
+	run := "recordings/" + replay.RecordingID(scope+"/cam", "show-standby")
+	i.reportArchiveAddress()
+	for _, c := range []struct{ of, from, refusal string }{
+		{show, "119", ""}, {show, "-1h", ""}, {show, "2026-12-29T18:29:59Z", ""}, {run, "2026-12-29T18:29:59Z", ""},
+		{show, "120", "before 2m0s"}, {show, "2026-12-29T18:31:00Z", "before 2026-12-29T18:30:00Z"}, {run, "2026-12-29T18:31:00Z", "before 2026-12-29T18:30:00Z"},
+	} {
+		got := i.call("POST", "/v1/"+c.of+"/clip", key, `{"from":"`+c.from+`"}`)
+		if (got.status == 200) != (c.refusal == "") || !strings.Contains(got.body, c.refusal) {
+			t.Errorf("%+v: %d %s", c, got.status, got.body)
+		}
+	}
+}
+
 func TestMediaThatNoTimelineHasIsOffered(t *testing.T) {
 	i := start(t, settings(t))
 	scope, key := i.account()

@@ -33,7 +33,7 @@ type publisherRequest struct {
 	Body struct {
 		Stream  string `json:"stream" maxLength:"200" doc:"st_…"`
 		TTL     int64  `json:"ttl_s,omitempty" minimum:"10" maximum:"604800" doc:"lifetime of the token in seconds; default: a day"`
-		EndsAt  int64  `json:"ends_at,omitempty" minimum:"1" maximum:"99999999999" doc:"until when its holder can renew it, in Unix seconds; default: it ends with its first lifetime"`
+		EndsAt  int64  `json:"ends_at,omitempty" minimum:"1" doc:"until when its holder can renew it, in Unix seconds; default: it ends with its first lifetime"`
 		Encoder string `json:"encoder,omitempty" maxLength:"100" doc:"a name for the encoder, the same when its token is renewed; the status of the stream and webhooks tell encoders apart by it"`
 		Region  string `json:"region,omitempty" maxLength:"63" doc:"id of the region whose origin comes first; default: that of the stream"`
 	}
