@@ -61,8 +61,11 @@ var secretBytes = map[string]int{"HS256": 32, "HS384": 48, "HS512": 64}
 // Sign makes a token of c. Claims that grant nothing, or more than the key
 // may, are refused.
 func (k *Key) Sign(c Claims) (string, error) {
+	if !signs(k.value) {
+		return "", fmt.Errorf("%s cannot sign: it is a public key; use the private key that it was made from", k)
+	}
 	if !k.may("sign") {
-		return "", fmt.Errorf("%s cannot sign", k)
+		return "", fmt.Errorf(`%s cannot sign: its key_ops lack "sign"; use a key that has it`, k)
 	}
 	if err := c.check(); err != nil {
 		return "", err

@@ -40,6 +40,15 @@ func TestTokenFilesOfWindows(t *testing.T) {
 	}
 }
 
+func TestSignWithAPublicKey(t *testing.T) {
+	public := filepath.Join(t.TempDir(), "public.jwk")
+	tool(t, "", "token", "generate", "--public", public)
+	status, _, stderr := tool(t, "", "token", "sign", "--key", public, "--publish", "x")
+	if status == 0 || !strings.Contains(stderr, "it is a public key; use the private key") {
+		t.Errorf("sign = %d, %q", status, stderr)
+	}
+}
+
 func TestTokenTimes(t *testing.T) {
 	key := filepath.Join(t.TempDir(), "key.jwk")
 	tool(t, "", "token", "generate", "--out", key)
