@@ -45,11 +45,11 @@ func ReadOpen(log string) (records []Record, skipped int, err error) {
 }
 
 // recoverOpen logs the last totals of the links of an earlier run, which may not have been uploaded, and the sessions that it
-// left open. It returns how many sessions there were.
-func (f *file) recoverOpen() (sessions int, err error) {
+// left open. It counts the sessions: restored are those to which a backup has given a reason.
+func (f *file) recoverOpen() (crashed, restored int, err error) {
 	open, _, err := ReadOpen(f.name)
 	if err != nil || len(open) == 0 {
-		return 0, err
+		return 0, 0, err
 	}
 	// Some may have ended, and the log may have been rotated, between the last OpenFile and the crash.
 	unlogged := make(map[string]bool, len(open))
@@ -63,22 +63,26 @@ func (f *file) recoverOpen() (sessions int, err error) {
 			}
 		})
 		if err != nil {
-			return 0, err
+			return 0, 0, err
 		}
 	}
 	for _, r := range open {
 		if !unlogged[r.ID] {
 			continue
 		}
-		if r.Kind != Link {
+		switch {
+		case r.Kind == Link:
+		case r.Reason != "":
+			restored++
+		default:
 			r.Reason = Crashed
-			sessions++
+			crashed++
 		}
 		if err := f.append(lineOf(r)); err != nil {
-			return 0, err
+			return 0, 0, err
 		}
 	}
-	return sessions, nil
+	return crashed, restored, nil
 }
 
 // eachLine passes the lines of a file to do, which must not keep them. Of a line that is longer than MaxLine it passes

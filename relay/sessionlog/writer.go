@@ -48,10 +48,13 @@ func New(cfg Config) (*Writer, error) {
 		return nil, err
 	}
 	w := &Writer{file: f, log: cmp.Or(cfg.Log, slog.New(slog.DiscardHandler)), queue: make(chan *Record, maxQueued)}
-	if n, err := f.recoverOpen(); err != nil { // a full disk must not keep the relay from starting
+	if crashed, restored, err := f.recoverOpen(); err != nil { // a full disk must not keep the relay from starting
 		w.log.Error("sessions of the last run not logged", "err", err)
-	} else if n > 0 {
-		w.log.Warn("the last run ended abruptly; its open sessions were logged", "sessions", n)
+	} else if crashed > 0 {
+		w.log.Warn("the last run ended abruptly; its open sessions were logged", "sessions", crashed,
+			"cure", "look for a crash, a kill or a power failure in the logs before this start")
+	} else if restored > 0 {
+		w.log.Info("restored from a backup; the sessions that were open then were logged with their usage until then", "sessions", restored)
 	}
 	return w, nil
 }

@@ -4,6 +4,7 @@ import (
 	"archive/tar"
 	"bytes"
 	"compress/gzip"
+	"context"
 	"errors"
 	"fmt"
 	"io"
@@ -16,8 +17,10 @@ import (
 
 	"github.com/google/go-cmp/cmp"
 
+	"github.com/moqmesh/moqmesh/internal/test/testlog"
 	"github.com/moqmesh/moqmesh/internal/up/state"
 	"github.com/moqmesh/moqmesh/internal/usage/logposition"
+	"github.com/moqmesh/moqmesh/relay/sessionlog"
 )
 
 // These tests use the folder of a joined relay, which has no store. test/up has those with a server.
@@ -124,7 +127,7 @@ func TestRestoreElsewhere(t *testing.T) {
 func TestUploadedLogsAreLeftOut(t *testing.T) {
 	old, now := t.TempDir(), t.TempDir()
 	want := map[string]string{
-		"usage/relay.jsonl": "newest\n", "usage/relay.jsonl.1": "in progress\n", "usage/relay.jsonl.open": "open\n",
+		"usage/relay.jsonl": "newest\n", "usage/relay.jsonl.1": "in progress\n",
 		"usage/relay.jsonl.offset": `{"file": "` + logposition.Identity(strings.NewReader("in progress\n")) + `", "offset": 0}`,
 		"usage/hls.jsonl":          "newer\n", "usage/hls.jsonl.1": "never uploaded\n",
 	}
@@ -138,6 +141,29 @@ func TestUploadedLogsAreLeftOut(t *testing.T) {
 	delete(got, "state.json")
 	if diff := cmp.Diff(want, got); diff != "" {
 		t.Errorf("(-want +got):\n%s", diff)
+	}
+}
+
+func TestSessionsThatWereOpenAtTheBackupAreNoCrash(t *testing.T) {
+	old, now := t.TempDir(), t.TempDir()
+	writeFiles(t, old, map[string]string{"state.json": fmt.Sprintf(memberRecord, ""), "usage/relay.jsonl.open": `{"id":"r-1","sent_bytes":10}` + "\n"})
+	file, _ := create(t, old)
+	if _, err := restore(t, now, bytes.NewReader(file)); err != nil {
+		t.Fatal(err)
+	}
+	log := new(testlog.Log)
+	w, err := sessionlog.New(sessionlog.Config{File: filepath.Join(now, "usage/relay.jsonl"), Log: log.Logger()})
+	if err != nil {
+		t.Fatal(err)
+	}
+	over, cancel := context.WithCancel(t.Context())
+	cancel()
+	w.Run(over)
+	if got := readFiles(t, now)["usage/relay.jsonl"]; !strings.Contains(got, `"sent_bytes":10,`) || !strings.Contains(got, `"reason":"open_at_backup"`) {
+		t.Errorf("the session is logged as %s", got)
+	}
+	if log.Count("ended abruptly") != 0 || log.Count("restored from a backup") != 1 {
+		t.Errorf("the log is\n%s", log)
 	}
 }
 

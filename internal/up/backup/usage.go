@@ -1,6 +1,7 @@
 package backup
 
 import (
+	"bytes"
 	"context"
 	"encoding/json"
 	"errors"
@@ -67,7 +68,7 @@ func (c *creation) addOffset(log string) (uploaded logposition.Position, err err
 // addLog adds the open sessions of a log, and then its files. A session that ends in between is in both, and not in neither.
 func (c *creation) addLog(log string, uploaded logposition.Position) error {
 	name, file := stateDir+"/"+log, c.options.Folder.Path(filepath.FromSlash(log))
-	if err := c.out.addFile(sessionlog.OpenFile(name), sessionlog.OpenFile(file)); err != nil {
+	if err := c.addOpenSessions(name, file); err != nil {
 		return err
 	}
 	files, err := openLog(file, uploaded)
@@ -78,6 +79,25 @@ func (c *creation) addLog(log string, uploaded logposition.Position) error {
 		_ = f.Close() // it was only read
 	}
 	return err
+}
+
+// addOpenSessions adds the sessions that are open now. They get the reason with which they are logged after a restore, where they
+// would otherwise pass for those of a crash.
+func (c *creation) addOpenSessions(name, log string) error {
+	open, _, err := sessionlog.ReadOpen(log)
+	if err != nil || len(open) == 0 {
+		return err
+	}
+	var lines bytes.Buffer
+	for _, r := range open {
+		if r.Kind != sessionlog.Link {
+			r.Reason = "open_at_backup"
+		}
+		if err := json.NewEncoder(&lines).Encode(r); err != nil {
+			return err
+		}
+	}
+	return c.out.addBytes(sessionlog.OpenFile(name), lines.Bytes())
 }
 
 // openLog opens the files of a log from the newest to the one that is being uploaded. Rotation moves files in the same direction,
