@@ -13,8 +13,8 @@ import (
 type Retention struct {
 	Age          time.Duration `key:"age" help:"delete what is older; 0 = no limit"`
 	Bytes        config.Bytes  `key:"bytes" help:"delete the oldest when all recordings together are larger; 0 = no limit"`
-	MinFree      config.Amount `key:"min_free" help:"stop recording while the disk has less free; without effect with s3.url"`
-	RingBuffer   bool          `key:"ring_buffer" help:"keep min_free by deleting the oldest recordings of the largest accounts, if that can free enough"`
+	MinFree      config.Amount `key:"min_free" help:"stop recording while the disk has less free"`
+	RingBuffer   bool          `key:"ring_buffer" help:"keep min_free by deleting the oldest recordings of the largest accounts, if that can free enough; with s3.url it cannot"`
 	AccountAge   time.Duration `key:"account_age" help:"like age, for accounts without a limit of their own; an account is the first segment of names"`
 	AccountBytes config.Bytes  `key:"account_bytes" help:"like bytes, for each account without a limit of its own"`
 	Hold         time.Duration `key:"hold" help:"running time for which a stricter limit, a jump of the clock or a downtime only hides earlier recordings; 0 = delete at once"`
@@ -47,7 +47,7 @@ func (c Config) Plausible(disk int64) (_ Config, absurd config.Problems) {
 	if r.MinFree.Percent > maxReserve {
 		absurd, r.MinFree = append(absurd, config.Problem{Key: "retention.min_free", Text: fmt.Sprintf("want at most %d%%", maxReserve)}), defaultRetention.MinFree
 	}
-	if c.S3.URL == "" && disk > 0 && int64(r.MinFree.Bytes) > disk/100*maxReserve {
+	if disk > 0 && int64(r.MinFree.Bytes) > disk/100*maxReserve {
 		text := fmt.Sprintf("want at most %d%% of the disk, which has %.1f GB", maxReserve, float64(disk)/1e9)
 		absurd, r.MinFree = append(absurd, config.Problem{Key: "retention.min_free", Text: text}), defaultRetention.MinFree
 	}

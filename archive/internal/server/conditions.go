@@ -37,9 +37,6 @@ func (c *healthCheck) report(now time.Time) condition.Report {
 		uploads: store.Counters.Uploads.Load(), uploadErrors: store.Counters.UploadErrors.Load(), backlog: store.Backlog(),
 		twinsUnreadable: store.TwinsUnreadable(), stopped: store.Stopped(),
 	}
-	if c.server.settings.Load().S3.URL != "" { // no reserve is kept then
-		figures.reserve = 0
-	}
 	if free, size, err := store.Space(); err == nil {
 		figures.space = diskspace.Space{Free: uint64(max(free, 0)), Size: uint64(size)}
 	}

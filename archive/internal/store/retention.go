@@ -20,7 +20,7 @@ const (
 type (
 	// Limits say how much is kept.
 	Limits = retention.Limits
-	// Policy says what a store keeps. MinFree has no effect with a bucket: the disk then has only the newest chunks.
+	// Policy says what a store keeps. RingBuffer has no effect with a bucket: deleting the oldest chunks then frees no disk.
 	Policy = retention.Policy
 )
 
@@ -54,6 +54,7 @@ func (s *Store) Apply(ctx context.Context, p Policy) (relisted []*Run) {
 		s.eraseDeleted(ctx)
 		s.purge(ctx)
 	}
+	p.RingBuffer = p.RingBuffer && s.files.bucket == nil
 	plan := s.plan(ctx, p)
 	s.saveHistory()
 	grace, reserve := Grace, plan.terms.Reserve(plan.disk)
@@ -79,7 +80,7 @@ func (s *Store) Apply(ctx context.Context, p Policy) (relisted []*Run) {
 	}
 	s.Counters.Reserve.Store(reserve)
 	s.retainer.stopBelow = reserve
-	if plan.disk.Size == 0 || p.RingBuffer && plan.roomy {
+	if p.RingBuffer && plan.roomy {
 		s.retainer.stopBelow = 0
 	}
 	s.CheckSpace()

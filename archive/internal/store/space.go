@@ -10,8 +10,8 @@ var ErrDiskFull = errors.New("the disk is full")
 
 // CheckSpace stops or resumes recording, by the free space and the last policy. The goroutine that calls Retain calls it once a second.
 func (s *Store) CheckSpace() {
-	free, _, err := s.Space()
-	full := err == nil && free < s.retainer.stopBelow
+	free, size, err := s.Space()
+	full := err == nil && size > 0 && free < s.retainer.stopBelow
 	switch {
 	case s.stopped.Swap(full) == full:
 	case full:
