@@ -32,8 +32,9 @@ release: $(QUIC) ## packages for all systems, into dist/; needs buildah. TARGETS
 		$(GORELEASER) release --config .quic/goreleaser.yaml --clean $(if $(shell git tag --points-at HEAD),--skip=publish,--snapshot)
 	build/release/image
 
-bundle: $(QUIC) ## web/bundle and web/types, after a change in web/
-	$(GO) generate -tags e2e ./test/compat
+bundle: $(QUIC) ## web/bundle and web/types, after a change in web/; installs the bundler with npm
+	interop/install tools
+	MOQMESH_STRICT=1 $(GO) generate -tags e2e ./test/compat
 
 ## Test
 
