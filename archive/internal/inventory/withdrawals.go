@@ -64,8 +64,8 @@ func (w *Withdrawals) Take(news *apitypes.WithdrawalNews) (save bool) {
 	return true
 }
 
-// merge returns the latest withdrawal of each thing, the oldest first, without those of tokens that had expired by a time. Beyond the
-// limit it drops the oldest, and those of tokens before all others, as the API does.
+// merge returns the latest withdrawal of each thing, the oldest first, without those that the API has forgotten, and those of tokens
+// that had expired by a time.
 func merge(kept, added []apitypes.Withdrawal, now int64) []apitypes.Withdrawal {
 	latest := make(map[apitypes.Withdrawn]apitypes.Withdrawal)
 	for _, w := range slices.Concat(kept, added) {
@@ -73,11 +73,9 @@ func merge(kept, added []apitypes.Withdrawal, now int64) []apitypes.Withdrawal {
 			latest[w.Withdrawn] = w
 		}
 	}
-	byAge := func(a, b apitypes.Withdrawal) int { return cmp.Compare(a.At, b.At) }
-	all := slices.SortedFunc(maps.Values(latest), func(a, b apitypes.Withdrawal) int {
-		return cmp.Or(cmp.Compare(min(b.Until, 1), min(a.Until, 1)), byAge(a, b))
+	all := slices.SortedFunc(maps.Values(latest), func(a, b apitypes.Withdrawal) int { return cmp.Compare(a.At, b.At) })
+	return slices.DeleteFunc(all, func(w apitypes.Withdrawal) bool {
+		forgotten := apitypes.Withdrawn{Kind: apitypes.ForgottenWithdrawals, Scope: w.Scope}
+		return w.Withdrawn != forgotten && w.At <= latest[forgotten].At
 	})
-	all = all[max(len(all)-apitypes.MaxWithdrawals, 0):]
-	slices.SortFunc(all, byAge)
-	return all
 }

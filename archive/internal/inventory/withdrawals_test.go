@@ -3,6 +3,7 @@ package inventory
 import (
 	"encoding/json"
 	"fmt"
+	"slices"
 	"testing"
 
 	"github.com/moqmesh/moqmesh/internal/controlapi/apitypes"
@@ -35,5 +36,18 @@ func TestWithdrawalsAreGivenBack(t *testing.T) {
 	}
 	if got, want := fmt.Sprint(offered), fmt.Sprint([]int{apitypes.MaxReported, 0, 1, 5000}); got != want {
 		t.Errorf("offered and complete up to %s, want %s", got, want)
+	}
+}
+
+func TestCopyForgetsWhatTheAPIHasForgotten(t *testing.T) {
+	of := func(kind, scope string, at int64) apitypes.Withdrawal {
+		return apitypes.Withdrawal{Withdrawn: apitypes.Withdrawn{Kind: kind, Scope: scope}, At: at}
+	}
+	other, old, cut, later := of("public", "b", 1), of("public", "a", 2), of(apitypes.ForgottenWithdrawals, "a", 2), of("rewind", "a", 3)
+	w := new(Withdrawals)
+	w.Take(&apitypes.WithdrawalNews{Store: "s", Added: []apitypes.Withdrawal{other, old, later}})
+	w.Take(&apitypes.WithdrawalNews{Store: "s", Added: []apitypes.Withdrawal{cut}})
+	if want := []apitypes.Withdrawal{other, cut, later}; !slices.Equal(w.All, want) {
+		t.Errorf("the copy has %v, want %v", w.All, want)
 	}
 }

@@ -19,7 +19,7 @@ import (
 // Rows of the table revisions, with the time of the backup in Unix milliseconds.
 const (
 	justRestored = "just restored" // the public streams have yet to be held
-	awaiting     = "awaiting"      // they are held
+	awaiting     = "awaiting"      // they are held, or have been
 )
 
 // noteBackupTime has the next migration hold the public streams. The backup's schema may not know how.
@@ -48,11 +48,11 @@ func (s *database) holdPublicStreams(ctx context.Context, now time.Time) error {
 		if err != nil {
 			return err
 		}
-		held, err := affected(tx.ExecContext(ctx, `UPDATE streams SET public = 0, unconfirmed = 1, private_ms = $1 WHERE public <> 0`, backup))
-		if err != nil || held == 0 {
+		if _, err := tx.ExecContext(ctx, `INSERT INTO revisions (name, value) VALUES ($1, $2) ON CONFLICT (name) DO NOTHING`, awaiting, backup); err != nil {
 			return err
 		}
-		if _, err := tx.ExecContext(ctx, `INSERT INTO revisions (name, value) VALUES ($1, $2) ON CONFLICT (name) DO NOTHING`, awaiting, backup); err != nil {
+		held, err := affected(tx.ExecContext(ctx, `UPDATE streams SET public = 0, unconfirmed = 1, private_ms = $1 WHERE public <> 0`, backup))
+		if err != nil || held == 0 {
 			return err
 		}
 		return reviseStreams(ctx, tx, now)
@@ -76,7 +76,7 @@ func unconfirmedSince(ctx context.Context, q querier) (backup int64, waiting boo
 }
 
 // reapplyMissing applies the withdrawals of a report that the store lacks, and returns them. Once an archive has given back all up
-// to a time after the backup, the held streams that none of them concerns are public again.
+// to a time after the backup, the held streams that none of them concerns are public again, unless some of their account's are forgotten.
 func (s *Store) reapplyMissing(
 	ctx context.Context, now time.Time, r apitypes.WithdrawalReport, newKey func(time.Time) (SigningKey, error),
 ) (missing []apitypes.Withdrawal, err error) {
@@ -96,7 +96,9 @@ func (s *Store) reapplyMissing(
 		return missing, explain("read withdrawals", err)
 	}
 	return missing, s.change(ctx, "release public streams", func(tx *sql.Tx) error {
-		if _, err := tx.ExecContext(ctx, `UPDATE streams SET public = 1, unconfirmed = 0, private_ms = NULL WHERE unconfirmed <> 0`); err != nil {
+		released, err := affected(tx.ExecContext(ctx, `UPDATE streams SET public = 1, unconfirmed = 0, private_ms = NULL
+			WHERE unconfirmed <> 0 AND scope NOT IN (SELECT scope FROM withdrawals WHERE kind = $1 AND at_ms > $2)`, forgotten, backup))
+		if err != nil || released == 0 {
 			return err
 		}
 		return reviseStreams(ctx, tx, now)
@@ -105,24 +107,15 @@ func (s *Store) reapplyMissing(
 
 // missingWithdrawals returns those among some that the store has never had.
 func missingWithdrawals(ctx context.Context, q querier, now time.Time, kept []apitypes.Withdrawal) (missing []apitypes.Withdrawal, err error) {
-	if len(kept) == 0 {
-		return nil, nil
-	}
-	var count, forgotten int64 // a full table has forgotten those before its oldest
-	if err := q.QueryRowContext(ctx, `SELECT COUNT(*), COALESCE(MIN(at_ms), 0) FROM withdrawals WHERE until_ms = 0`).Scan(&count, &forgotten); err != nil {
-		return nil, err
-	}
-	if count < apitypes.MaxWithdrawals {
-		forgotten = 0
-	}
 	for _, w := range kept {
 		var known int64
-		err := q.QueryRowContext(ctx, `SELECT COALESCE(MAX(at_ms), 0) FROM withdrawals WHERE kind = $1 AND scope = $2 AND stream = $3 AND id = $4`,
-			w.Kind, w.Scope, w.Stream, w.ID).Scan(&known)
+		err := q.QueryRowContext(ctx, `SELECT COALESCE(MAX(at_ms), 0) FROM withdrawals
+			WHERE kind = $1 AND scope = $2 AND stream = $3 AND id = $4 OR kind = $5 AND scope = $2 AND stream = '' AND id = ''`,
+			w.Kind, w.Scope, w.Stream, w.ID, forgotten).Scan(&known)
 		if err != nil {
 			return nil, err
 		}
-		if w.At > max(known, forgotten) && (w.Until == 0 || w.Until > toMs(now)) {
+		if w.At > known && (w.Until == 0 || w.Until > toMs(now)) {
 			missing = append(missing, w)
 		}
 	}
@@ -157,7 +150,13 @@ func (s *Store) reapply(ctx context.Context, now time.Time, w apitypes.Withdrawa
 	case streamRemoved:
 		return cmp.Or(s.reapplyPrivate(ctx, now, w), s.shutStream(ctx, now, w.Stream), s.closeUnknown(ctx, now, issuedBefore(w, w.Stream)))
 	case accountStopped:
-		_, err = s.UpdateAccount(ctx, now, w.Scope, func(a *Account) { a.Suspended = cmp.Or(a.Suspended, &now) })
+		return s.suspend(ctx, now, w.Scope)
+	case forgotten: // if some of them came after the backup, any of the account's keys and tokens may have been withdrawn
+		var doubt bool
+		err = s.read.QueryRowContext(ctx, `SELECT EXISTS (SELECT 1 FROM revisions WHERE name = $1 AND value < $2)`, awaiting, w.At).Scan(&doubt)
+		if doubt {
+			return s.suspend(ctx, now, w.Scope)
+		}
 	case memberRemoved:
 		return s.Members().Remove(ctx, now, w.ID)
 	case webhookRemoved:
@@ -169,6 +168,11 @@ func (s *Store) reapply(ctx context.Context, now time.Time, w apitypes.Withdrawa
 		}
 		return s.ReplaceSigningKeys(ctx, k)
 	}
+	return err
+}
+
+func (s *Store) suspend(ctx context.Context, now time.Time, scope string) error {
+	_, err := s.UpdateAccount(ctx, now, scope, func(a *Account) { a.Suspended = cmp.Or(a.Suspended, &now) })
 	return err
 }
 

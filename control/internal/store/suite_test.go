@@ -34,6 +34,7 @@ var suite = map[string]func(t *testing.T, s *Store){
 	"cordons":                 testCordons,
 	"members":                 testMembers,
 	"region prices":           testRegionPrices,
+	"shared withdrawals":      testWithdrawalsAreShared,
 	"receipts":                testReceipts,
 	"timed events":            testTimedEvents,
 	"limits of timed events":  testLimitsOfTimedEvents,

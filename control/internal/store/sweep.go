@@ -170,9 +170,6 @@ func (s *Store) Prune(ctx context.Context, now, usage time.Time) error {
 		if err := forgetDeletions(ctx, tx, now); err != nil {
 			return err
 		}
-		if err := forgetWithdrawals(ctx, tx, now); err != nil {
-			return err
-		}
 		if err := forgetChoices(ctx, tx, now); err != nil {
 			return err
 		}
@@ -195,6 +192,9 @@ func (s *Store) Prune(ctx context.Context, now, usage time.Time) error {
 		return bump(ctx, tx, scopeRevision, now)
 	})
 	if err != nil {
+		return err
+	}
+	if err := s.forgetWithdrawals(ctx, now, maxWithdrawals); err != nil {
 		return err
 	}
 	return s.Ledger().prune(ctx, now, usage)

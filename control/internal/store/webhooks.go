@@ -70,10 +70,11 @@ func (w Webhooks) Scopes(ctx context.Context) ([]string, error) {
 // Remove deletes a webhook with the events that wait for it.
 func (w Webhooks) Remove(ctx context.Context, id string) error {
 	return w.db.change(ctx, "remove webhook", func(tx *sql.Tx) error {
-		if err := changed(tx.ExecContext(ctx, `DELETE FROM webhooks WHERE id = $1`, id)); err != nil {
+		var scope string
+		if err := tx.QueryRowContext(ctx, `DELETE FROM webhooks WHERE id = $1 RETURNING scope`, id).Scan(&scope); err != nil {
 			return err
 		}
-		return noteWithdrawal(ctx, tx, time.Now(), apitypes.Withdrawn{Kind: webhookRemoved, ID: id})
+		return noteWithdrawal(ctx, tx, time.Now(), apitypes.Withdrawn{Kind: webhookRemoved, Scope: scope, ID: id})
 	})
 }
 

@@ -27,6 +27,14 @@ const (
 	memberRemoved    = "member"
 	webhookRemoved   = "webhook"
 	keysRevoked      = "signing-keys"
+	forgotten        = apitypes.ForgottenWithdrawals
+)
+
+const (
+	// maxWithdrawals is how many the store keeps, apart from one of the kind forgotten for each account.
+	maxWithdrawals = 20_000
+	// recentWithdrawals is the age up to which they matter most: few restore a backup that is older.
+	recentWithdrawals = 35 * 24 * time.Hour
 )
 
 // noteWithdrawal saves one that is made now. It makes a new revision, so a transaction calls it last.
@@ -84,9 +92,34 @@ func (s *Store) ExchangeWithdrawals(
 	return news, reapplied, explain("read withdrawals", err)
 }
 
-// forgetWithdrawals drops those of expired tokens, and the oldest beyond the limit: tokens first, since their holders make many.
-func forgetWithdrawals(ctx context.Context, tx *sql.Tx, now time.Time) error {
-	_, err := tx.ExecContext(ctx, `DELETE FROM withdrawals WHERE until_ms BETWEEN 1 AND $1 OR rev NOT IN
-		(SELECT rev FROM withdrawals ORDER BY until_ms <> 0, at_ms DESC LIMIT $2)`, toMs(now), apitypes.MaxWithdrawals)
-	return err
+// forgetWithdrawals drops those of expired tokens, and those beyond a limit: first those that are not recent, and then the oldest of
+// the accounts that have most. One of the kind forgotten takes their place.
+func (s *Store) forgetWithdrawals(ctx context.Context, now time.Time, limit int) error {
+	err := s.change(ctx, "forget withdrawals", func(tx *sql.Tx) error {
+		_, err := tx.ExecContext(ctx, `DELETE FROM withdrawals WHERE until_ms BETWEEN 1 AND $1`, toMs(now))
+		return err
+	})
+	if err != nil {
+		return err
+	}
+	cuts, err := list(ctx, s.read, func(scan func(...any) error) (w apitypes.Withdrawal, err error) {
+		w.Kind, err = forgotten, scan(&w.Scope, &w.At)
+		return w, err
+	}, `WITH by_account AS (SELECT scope, at_ms, ROW_NUMBER() OVER (PARTITION BY scope ORDER BY at_ms DESC) AS nth FROM withdrawals WHERE kind <> $1),
+			ranked AS (SELECT scope, at_ms, ROW_NUMBER() OVER (ORDER BY at_ms < $2, nth, at_ms DESC) AS place FROM by_account)
+		SELECT scope, MAX(at_ms) FROM ranked WHERE place > $3 GROUP BY scope`, forgotten, toMs(now.Add(-recentWithdrawals)), limit)
+	if err != nil || len(cuts) == 0 {
+		return explain("read withdrawals", err)
+	}
+	return s.change(ctx, "forget withdrawals", func(tx *sql.Tx) error {
+		for _, w := range cuts {
+			if err := saveWithdrawal(ctx, tx, now, w); err != nil {
+				return err
+			}
+			if _, err := tx.ExecContext(ctx, `DELETE FROM withdrawals WHERE kind <> $1 AND scope = $2 AND at_ms <= $3`, forgotten, w.Scope, w.At); err != nil {
+				return err
+			}
+		}
+		return nil
+	})
 }

@@ -1,7 +1,8 @@
 package apitypes
 
-// MaxWithdrawals is how many the control API and each archive keep.
-const MaxWithdrawals = 20_000
+// ForgottenWithdrawals is the kind of [Withdrawal] that takes the place of all those of an account up to its time. Only the control
+// API makes it, so the API's limit also bounds the archives' copies.
+const ForgottenWithdrawals = "forgotten"
 
 // Withdrawal is a change that has taken access away. Archives keep a copy beside the recordings, and give it back to a store that has
 // been restored from an earlier backup.
