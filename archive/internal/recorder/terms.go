@@ -77,7 +77,8 @@ func (r *recording) resume(run *store.Run, late bool, deleted time.Time) (*store
 }
 
 // findFloor sets the lowest group that the copy may store. If recording has begun in the middle of the broadcast, that is the
-// newest one, or if that was a while ago the first that has been sent since. The caller calls release once it has subscribed, so that the group stays in the cache.
+// newest one, or if that was a while ago the first that has been sent since. The caller calls release once it has subscribed, so
+// that the group stays in the cache.
 func (c *trackCopy) findFloor(ctx context.Context) (release func(), err error) {
 	p := c.run.Provenance()
 	floor, known := p.Floors[c.name]

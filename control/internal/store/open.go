@@ -14,8 +14,9 @@ import (
 
 	"github.com/jackc/pgx/v5"
 	"github.com/jackc/pgx/v5/stdlib"
-	"github.com/moqmesh/moqmesh/internal/pgurl"
 	"modernc.org/sqlite"
+
+	"github.com/moqmesh/moqmesh/internal/pgurl"
 )
 
 // Store is an open store. It is safe for concurrent use. Methods return an error when their context ends.

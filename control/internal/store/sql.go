@@ -10,9 +10,10 @@ import (
 	"time"
 
 	"github.com/jackc/pgx/v5/pgconn"
-	"github.com/moqmesh/moqmesh/internal/pgurl"
 	"modernc.org/sqlite"
 	sqlite3 "modernc.org/sqlite/lib"
+
+	"github.com/moqmesh/moqmesh/internal/pgurl"
 )
 
 // Errors that calls return besides failures of the database.
