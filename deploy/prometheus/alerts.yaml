@@ -253,7 +253,7 @@ groups:
         expr: max without (instance) (moqmesh_control_conditions{code="streams.unconfirmed"}) > 0
         annotations:
           summary: "{{ or $labels.node $labels.region \"fleet\" }}: streams that were public are private since a restore, because nothing says whether they were closed after the backup"
-          description: "Start the archive with the folder that it had. If that is lost, make private what has to be, and run moqmesh fleet confirm."
+          description: "Start the archive with the folder or bucket that it had. If that does not help, make private what has to be, and run moqmesh fleet confirm."
       - alert: ConditionShortageBegan
         expr: max without (instance) (moqmesh_control_conditions{code="shortage.began"}) > 0
         annotations:

@@ -205,7 +205,7 @@ var Kinds = []Kind{
 	{
 		Code: StreamsUnconfirmed, Severity: Critical,
 		Summary: "streams that were public are private since a restore, because nothing says whether they were closed after the backup",
-		Advice:  "Start the archive with the folder that it had. If that is lost, make private what has to be, and run moqmesh fleet confirm.",
+		Advice:  "Start the archive with the folder or bucket that it had. If that does not help, make private what has to be, and run moqmesh fleet confirm.",
 	},
 	{
 		Code: Shortage, end: "shortage.ended", Severity: Warning,

@@ -15,11 +15,15 @@ import (
 	"strings"
 	"syscall"
 	"testing"
+	"time"
 
+	"github.com/moqmesh/moqmesh/internal/controlapi"
 	"github.com/moqmesh/moqmesh/internal/test/golden"
 	"github.com/moqmesh/moqmesh/internal/test/testpostgres"
 	"github.com/moqmesh/moqmesh/internal/test/testproc"
+	"github.com/moqmesh/moqmesh/internal/test/tests3"
 	"github.com/moqmesh/moqmesh/internal/test/testtool"
+	"github.com/moqmesh/moqmesh/internal/up/state"
 )
 
 // lose ends a machine as a power cut does, and deletes its folder. It returns a machine with another, empty one.
@@ -291,4 +295,45 @@ func TestRestoreOfAnArchiveOnAnotherDisk(t *testing.T) {
 	m.fails(t, 1, "no such file", "backup", "-")
 	restore("")
 	restore(disk, "--archive-folder", disk)
+}
+
+func TestRestoreLearnsFromTheBucketWhatWasWithdrawn(t *testing.T) {
+	t.Parallel()
+	m, bucket := newUpMachine(t), tests3.Start(t)
+	if err := state.Folder(m.dir).MakeSubfolders(); err != nil {
+		t.Fatal(err)
+	}
+	m.writeSettings(t, fmt.Sprintf("[archive.s3]\nurl = %q\naccess_key = %q\nsecret_key = %q\n", bucket.URL("a"), tests3.AccessKey, tests3.SecretKey))
+	m.start(t, append([]string{"up"}, m.ports...)...)
+	public, _, err := m.api(m.AccountKey).AddStream(t.Context(), "", controlapi.Fields{"namespace": "open", "public": true, "with_key": true})
+	if err != nil {
+		t.Fatal(err)
+	}
+	file := filepath.Join(t.TempDir(), "backup.tar.gz")
+	testproc.Run(t, "backup", m.command(t, "backup", file))
+	if err := m.api(m.AccountKey).Stream(public.ID).DeleteKey(t.Context(), public.KeyID); err != nil {
+		t.Fatal(err)
+	}
+	testproc.Eventually(t, "the archive knows of the withdrawal", func() error {
+		saved, err := os.ReadFile(m.dir + "/recordings/archive.withdrawals")
+		if !bytes.Contains(saved, []byte(public.KeyID)) {
+			return cmp.Or(err, testproc.ErrNotYet)
+		}
+		return nil
+	})
+	m.Stop()
+
+	m = newUpMachine(t)
+	testproc.Run(t, "restore", m.command(t, "restore", file))
+	m.start(t, "up")
+	stream := m.api(m.AccountKey).Stream(public.ID)
+	testproc.EventuallyWithin(t, time.Minute+testproc.Timeout, "the archive has the bucket, and the stream is public again", func() error {
+		if v, _, err := stream.Get(t.Context()); !v.Public {
+			return cmp.Or(err, testproc.ErrNotYet)
+		}
+		return nil
+	})
+	if keys, _, err := stream.Keys(t.Context()); err != nil || len(keys) > 0 {
+		t.Errorf("the stream has the keys %v, %v", keys, err)
+	}
 }

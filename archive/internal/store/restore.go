@@ -10,6 +10,9 @@ import (
 // restore adds the manifests in the bucket to the folder. Chunks and indexes stay where they are. outdated says that the
 // bucket has been written since this folder last owned it.
 func (s *Store) restore(ctx context.Context, outdated bool) error {
+	if err := s.restoreWithdrawals(ctx, outdated); err != nil {
+		return err
+	}
 	broadcasts, err := s.files.remoteFolders(ctx, "")
 	if err != nil {
 		return err

@@ -237,16 +237,6 @@ func (s *Store) SaveRules(doc []byte) error { return s.writeFailed(s.files.repla
 // Rules returns what SaveRules was given last, or fs.ErrNotExist.
 func (s *Store) Rules() ([]byte, error) { return s.files.readLocal(rulesFile, 0, maxManifest) }
 
-// SaveWithdrawals keeps the archive's copy of the control API's withdrawals.
-func (s *Store) SaveWithdrawals(doc []byte) error {
-	return s.writeFailed(s.files.replace(withdrawalsFile, doc))
-}
-
-// Withdrawals returns what SaveWithdrawals was given last, or fs.ErrNotExist.
-func (s *Store) Withdrawals() ([]byte, error) {
-	return s.files.readLocal(withdrawalsFile, 0, maxManifest)
-}
-
 // Runs returns those of a broadcast, the oldest first.
 func (s *Store) Runs(broadcast string) []*Run {
 	s.mu.Lock()

@@ -22,7 +22,7 @@ const uploaders = 16
 // upload is a file that the bucket lacks.
 type upload struct {
 	key   string
-	run   *Run
+	run   *Run   // nil = the file belongs to none
 	track *Track // with page: where a chunk or index belongs
 	page  *page
 }
@@ -141,8 +141,14 @@ func (s *Store) Upload(ctx context.Context) {
 
 // insist uploads a file, however long that takes. It reports false if ctx ends first.
 func (s *Store) insist(ctx context.Context, u upload) bool {
+	put := func() error { return s.put(ctx, u) }
 	for failures := 1; ; failures++ {
-		err := u.run.writing(func() error { return s.put(ctx, u) })
+		var err error
+		if u.run == nil {
+			err = put()
+		} else {
+			err = u.run.writing(put)
+		}
 		switch {
 		case errors.Is(err, ErrDeleted):
 			return true

@@ -101,3 +101,24 @@ func TestForeignObjectIsNotOverwritten(t *testing.T) {
 		}
 	})
 }
+
+func TestWithdrawalsOutliveTheMachine(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		dir, bucket := t.TempDir(), new(fakeBucket)
+		s, _ := open(t, dir, Options{Bucket: bucket})
+		stop := uploading(t, s)
+		check(t, s.SaveWithdrawals([]byte("earlier")))
+		synctest.Wait()
+		outdated := crashed(t, dir)
+		time.Sleep(time.Minute)
+		check(t, s.SaveWithdrawals([]byte("later")))
+		check(t, s.Drain(t.Context()))
+		stop()
+		for name, dir := range map[string]string{"a new folder": t.TempDir(), "an outdated copy": outdated} {
+			s, _ := open(t, dir, Options{Bucket: bucket})
+			if got, err := s.Withdrawals(); err != nil || string(got) != "later" {
+				t.Errorf("%s has %q, %v", name, got, err)
+			}
+		}
+	})
+}

@@ -90,6 +90,8 @@ func (r *restoration) fillStore(ctx context.Context) error {
 	}
 	err = parts.StoreCommand(r.options.Bin, at, "restore", r.options.Folder.Path(state.Restoring)).Run(ctx)
 	switch {
+	case err == nil && r.settings.text("archive.s3.url") != "":
+		r.note("Newer accounts, streams and keys are gone. The bucket says what was withdrawn since: public streams are private until the archive has read it.")
 	case err == nil:
 		r.note("Newer accounts, streams and keys are gone. If you have the archive's last folder, put it in place before the first start: " +
 			"it says what was withdrawn since. Otherwise withdrawn keys work again, and public streams are private until 'moqmesh fleet confirm'.")
