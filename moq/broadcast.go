@@ -29,7 +29,9 @@ type Broadcast struct {
 	carried   carry // called when the first reader comes and the last one leaves
 	trial     trial // for the current source and those on the way to it
 	listing   listing
-	created   int64 // by Cache.clock
+	created   int64        // by Cache.clock
+	began     atomic.Int64 // when its publisher began it, in Unix ms; 0 = unknown. See since.go
+	announced atomic.Int64 // when this process first announced it as its own, likewise
 	advances  advances
 	replay    atomic.Bool   // see IsReplay
 	path      atomic.Value  // a string: where an origin last had it
@@ -53,7 +55,9 @@ type Broadcast struct {
 // NewBroadcast returns a broadcast whose tracks come from source. If that is nil, they only come
 // from Create.
 func NewBroadcast(cache *Cache, source Source) *Broadcast {
-	return &Broadcast{cache: cache, source: source, sourced: source != nil, created: cache.clock.Load(), tracks: make(map[TrackKey]*Track)}
+	b := &Broadcast{cache: cache, source: source, sourced: source != nil, created: cache.clock.Load(), tracks: make(map[TrackKey]*Track)}
+	b.began.Store(b.created)
+	return b
 }
 
 // IsReplay reports whether an origin has the broadcast at a path with the segment ".rewind". Its source is then expected to

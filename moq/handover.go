@@ -68,6 +68,9 @@ func (s *feedSet) refuses(f *feed, sequence uint64) bool {
 
 // described is called when the source of f has described the track. That is all that it can do for an empty one.
 func (s *feedSet) described(f *feed) {
+	if !f.answered && len(s.t.groups) == 0 { // its cached groups follow now, however long the answer took
+		s.t.wantedAt = s.t.cache.clock.Load()
+	}
 	f.answered = true
 	if (f.state == feedJoining || s.shared) && s.nothingToDeliver() {
 		s.catchUp(f)

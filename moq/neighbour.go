@@ -91,6 +91,12 @@ func (n *Neighbour) learn(now time.Time, path string, s supply, r route.Route) {
 	s.surcharged = max(r.Warm, r.Cold) >= route.SurchargeFull
 	s.shared = len(r.Hops) > 0 && route.IsShared(r.Hops[0])
 	s.foreign = r.Metrics == nil || r.Metrics.Partial
+	if len(r.Hops) > 0 {
+		s.publisher = r.Hops[0]
+	}
+	if r.Metrics != nil {
+		s.began = r.Metrics.Began
+	}
 	n.o.update(now, func(now time.Time) []route.Change {
 		known := n.o.names[path]
 		if known == nil {

@@ -80,6 +80,9 @@ type supply struct {
 	source Source
 	own    *Broadcast
 
+	publisher uint64 // first hop of the route; 0 = none
+	began     int64  // see [route.Metrics.Began]
+
 	surcharged bool // the price tells of trouble before the neighbour
 	foreign    bool // the route has crossed a link without our metrics
 	shared     bool // the route leads to a shared namespace
@@ -234,6 +237,9 @@ func (o *Origin) serveLocked(path string, n *name) {
 	default:
 		b := NewBroadcast(o.cache, s.source)
 		b.moves = true
+		if s.viaRelay() {
+			b.began.Store(0)
+		}
 		b.path.Store(path)
 		b.replay.Store(replay.Within(path))
 		b.others = func() []Source { return o.others(path) }
@@ -244,6 +250,7 @@ func (o *Origin) serveLocked(path string, n *name) {
 	n.serving, n.from = best.Peer, best.Publisher()
 	if here {
 		n.b.publisher.Store(n.from)
+		n.dateLocked(s)
 	}
 }
 

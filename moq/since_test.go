@@ -1,6 +1,7 @@
 package moq
 
 import (
+	"errors"
 	"slices"
 	"testing"
 	"time"
@@ -82,5 +83,33 @@ func TestReaderGetsOnlyWhatBeganSince(t *testing.T) {
 	pass(publisherMemory)
 	if b.Restriction(opening).IsZero() || !NewBroadcast(cache, source).Restriction(opening).IsZero() {
 		t.Error("want the broadcast from before the opening restricted, and no later one")
+	}
+}
+
+// A source answers late, and the date of its cached group follows that group.
+func TestReaderWaitsForTheDateOfACachedGroup(t *testing.T) {
+	opening := time.Date(2027, 1, 1, 12, 0, 0, 0, time.UTC)
+	for began, want := range map[time.Duration]bool{-time.Second: false, time.Second: true} {
+		cache, source := NewCache(0), new(heldSource)
+		cache.Advance(opening.Add(-time.Hour))
+		b := NewBroadcast(cache, source)
+		cache.Advance(opening.Add(time.Hour))
+		sub, err := b.Subscribe(TrackKey{Name: "scores"}, SubscribeOptions{Since: opening}, nil)
+		if err != nil {
+			t.Fatal(err)
+		}
+		source.w.AwaitStart(true)
+		cache.Advance(opening.Add(time.Hour + 2*openingBurst))
+		if err := errors.Join(source.w.SetInfo(DefaultTrackInfo), source.w.WriteGroup(7, Frame{Payload: []byte("x")})); err != nil {
+			t.Fatal(err)
+		}
+		if _, got := sub.NextInTime(); got {
+			t.Error("the reader gets a group without a date")
+		}
+		source.w.SetBegan(7, opening.Add(began))
+		source.w.SetStart(7)
+		if _, got := sub.NextInTime(); got != want {
+			t.Errorf("the reader gets a group from %v after the opening: %t", began, got)
+		}
 	}
 }

@@ -241,6 +241,9 @@ func (s *Subscription) nextGroup(inTime bool) (r GroupReader, ok bool) {
 }
 
 func (s *Subscription) nextLocked() (r GroupReader, ok bool) {
+	if s.awaitsDateLocked() {
+		return r, false
+	}
 	if r, ok = s.unparkLocked(); ok {
 		return r, true
 	}

@@ -41,8 +41,9 @@ type Track struct {
 	meter     meter
 	received  received
 	wanted    Demand
-	wantedAt  int64 // when the first of the present subscribers came, by Cache.clock
-	advanced  int64 // when it was last seen to begin a group, likewise; 0 = never
+	wantedAt  int64     // when the source was asked for the present subscribers, or answered, by Cache.clock
+	advanced  int64     // when it is last known to have begun a group, likewise; 0 = never
+	dated     groupDate // the same with that group, for as long as the source keeps its numbers
 	datagrams datagrams
 	changed   gate.Gate
 	fetched   map[uint64]*fetch

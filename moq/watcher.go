@@ -236,6 +236,9 @@ func (o *Origin) offerLocked(path string, r Reader) *report {
 	if n := o.names[path]; n != nil && o.continuesLocked(path, n, c) {
 		offered.b = n.b
 	}
+	if offered.b != nil && offered.b.moves && c.Metrics != nil {
+		c.Metrics.Began = offered.b.began.Load()
+	}
 	return offered
 }
 

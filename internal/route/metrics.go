@@ -34,6 +34,10 @@ type Metrics struct {
 	// Pays is the price at which the relay pulls from the reader, who derives its own send price from that. It is not set
 	// for the relay's own broadcasts, nor by relays up to 0.4.0.
 	Pays Price
+
+	// Began is when the broadcast was first seen, by its publisher or that one's relay, in Unix milliseconds; 0 = unknown. It has
+	// no part in routing, so the table neither keeps nor sets it.
+	Began int64
 }
 
 // Equal reports whether both say the same. Either can be nil.
@@ -44,7 +48,7 @@ func (m *Metrics) Equal(o *Metrics) bool {
 	return m.Fallback == o.Fallback && m.Partial == o.Partial && m.Price == o.Price && m.Working == o.Working &&
 		m.Marginal == o.Marginal && m.Unshared == o.Unshared && m.Viewed == o.Viewed &&
 		m.Height == o.Height && m.Free == o.Free && slices.Equal(m.Cheapest, o.Cheapest) &&
-		m.SendPrice == o.SendPrice && m.Pays == o.Pays
+		m.SendPrice == o.SendPrice && m.Pays == o.Pays && m.Began == o.Began
 }
 
 // compact returns nil if m follows from the cold cost, as it does for most routes, and otherwise a copy.
@@ -76,7 +80,7 @@ func (r *received) setMetrics(m Metrics, self uint64) {
 	m.Marginal, m.Height, m.Price = min(m.Marginal, r.cold), min(m.Height, r.cold), min(m.Price, MaxCost)
 	m.Unshared, m.Free = min(max(m.Unshared, 0), len(hops)-1), min(max(m.Free, 0), wireHops)
 	r.sendPrice = sendPriceOf(m.SendPrice)
-	m.SendPrice, m.Pays = Price{}, Price{} // they are stored elsewhere, so that most routes compact to nil
+	m.SendPrice, m.Pays, m.Began = Price{}, Price{}, 0 // they are stored elsewhere, so that most routes compact to nil
 	r.hasMetrics, r.stated = true, compact(m, r.cold)
 }
 

@@ -4,6 +4,7 @@ import (
 	"context"
 	"slices"
 	"sync"
+	"time"
 
 	"github.com/moqmesh/moqmesh/moq"
 	"github.com/moqmesh/moqmesh/moq/session/core"
@@ -118,5 +119,5 @@ func (s *Session) route(ev moq.Event) moqt.Route {
 		return moqt.Route{}
 	}
 	hops := append(slices.Clone(ev.Route.Hops), s.peer.Access.Origin.ID())
-	return moqt.Route{HopPath: hops, Cost: ev.Route.Warm, Metrics: peering.EncodeMetrics(ev.Route)}
+	return moqt.Route{HopPath: hops, Cost: ev.Route.Warm, Metrics: peering.EncodeMetrics(ev.Dated(time.Now()))}
 }

@@ -2,6 +2,7 @@ package moqlite
 
 import (
 	"context"
+	"time"
 
 	"github.com/moqmesh/moqmesh/moq"
 	"github.com/moqmesh/moqmesh/moq/session/core"
@@ -120,7 +121,7 @@ func (a *announcer) append(b []byte, ev moq.Event) []byte {
 func (a *announcer) appendTyped(b []byte, ev moq.Event) []byte {
 	id := a.ids[ev.Suffix]
 	cost := lite.Cost{Warm: ev.Route.Warm, Cold: ev.Route.Cold}
-	metrics := lite.AnnounceMetrics(peering.EncodeMetrics(ev.Route))
+	metrics := lite.AnnounceMetrics(peering.EncodeMetrics(ev.Dated(time.Now())))
 	switch ev.Change {
 	case moq.Updated:
 		b = metrics.Append(b, a.s.v)

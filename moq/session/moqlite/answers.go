@@ -21,6 +21,11 @@ func (c *pull) readAnswers() error {
 		if err := c.readSkipped(r); err != nil {
 			return err
 		}
+		if dated, err := c.readBegan(r); err != nil {
+			return err
+		} else if dated {
+			continue
+		}
 		if c.s.routesTracks() {
 			reason, err := readEndReason(r)
 			if err != nil {

@@ -21,6 +21,7 @@ type pull struct {
 	w      *moq.TrackWriter
 	id     uint64
 	stream core.Stream
+	opened time.Time                // before the request was sent
 	in     *ingress.Intake[*ingest] // what arrives
 
 	objects   bool // it uses the extension for objects
@@ -50,7 +51,7 @@ var errUnserved = errors.New("not served")
 // nobody wants it now.
 func (u *upstream) subscribe(ctx context.Context, w *moq.TrackWriter, want moq.Demand) (over bool, err error) {
 	c := &pull{
-		s: u.s, w: w, broadcast: u.broadcast(w.Key()), known: make(chan struct{}),
+		s: u.s, w: w, broadcast: u.broadcast(w.Key()), known: make(chan struct{}), opened: time.Now(),
 		watchdog: u.watchdog, waited: sync.OnceFunc(u.watchdog.Request()), objects: u.s.carriesObjects(),
 	}
 	c.subgroups.Track, c.subgroups.Run = w, u.s.peer.Work.Begin

@@ -15,6 +15,7 @@ const (
 	extensionTracks = 4
 	extensionRanges = 8
 	extensionSkips  = 16
+	extensionDates  = 32
 )
 
 // pathNotGranted is the reason with which a server closes a session that may not publish its required path.
@@ -27,6 +28,7 @@ type setupExtensions struct {
 
 	tracks, ranges bool // see [core.Config]
 	skips          bool // it wants answerSkipped
+	dates          bool // it wants answerBegan
 }
 
 // addTo adds the parameters to an encoded SETUP.
@@ -39,6 +41,9 @@ func (x setupExtensions) addTo(setup []byte, v lite.Version) []byte {
 	}
 	if x.skips {
 		setup = withExtension(setup, v, extensionSkips)
+	}
+	if x.dates {
+		setup = withExtension(setup, v, extensionDates)
 	}
 	if x.renews {
 		setup = withParam(setup, v, paramRenewal, "\x01")
@@ -90,7 +95,7 @@ func extensionsOf(body []byte, v lite.Version) (x setupExtensions) {
 		case paramExtensions:
 			bits := extensionBits(value, v)
 			x.tracks, x.ranges = bits&extensionTracks != 0, bits&extensionRanges != 0
-			x.skips = bits&extensionSkips != 0
+			x.skips, x.dates = bits&extensionSkips != 0, bits&extensionDates != 0
 		case paramRenewal:
 			x.renews = string(value) == "\x01"
 		case paramRequiredPath:

@@ -241,6 +241,21 @@ func (v *Delivery) sendDatagrams() {
 	}
 }
 
+// Dater is a [Subscriber] whose protocol can say when groups began.
+type Dater interface {
+	// Date queues that a group and all later ones began no earlier than a time.
+	Date(sequence uint64, at time.Time)
+}
+
+// date tells the peer when the newest group began, if that is known.
+func (v *Delivery) date() {
+	if dater, ok := v.peer.(Dater); ok {
+		if sequence, at, known := v.sub.Began(); known {
+			dater.Date(sequence, at)
+		}
+	}
+}
+
 // conclude reports the end of the track, and ends the subscription after the last group.
 func (v *Delivery) conclude() (over bool) {
 	end, known, complete, err := v.sub.End()
@@ -252,6 +267,7 @@ func (v *Delivery) conclude() (over bool) {
 	if v.started && !v.named {
 		var first uint64
 		if first, _, v.named = v.sub.First(); v.named {
+			v.date()
 			v.peer.Begins(first)
 		}
 	}

@@ -17,6 +17,7 @@ const (
 	flagViewed
 	flagPays
 	flagSendPrice
+	flagBegan
 )
 
 // EncodeMetrics returns the metrics of an offer with its cold cost, or nil if it has none.
@@ -27,7 +28,7 @@ func EncodeMetrics(c route.Choice) []byte {
 	}
 	flags := flagIf(m.Fallback, flagFallback) | flagIf(m.Partial, flagPartial) | flagIf(m.Working, flagWorking) |
 		flagIf(m.Cheapest != nil, flagCheapest) | flagIf(m.Viewed, flagViewed) |
-		flagIf(m.Pays.Set, flagPays) | flagIf(m.SendPrice.Set, flagSendPrice)
+		flagIf(m.Pays.Set, flagPays) | flagIf(m.SendPrice.Set, flagSendPrice) | flagIf(m.Began > 0, flagBegan)
 	numbers := []uint64{flags, c.Cold, m.Price, m.Marginal, uint64(m.Unshared), m.Height, uint64(m.Free)}
 	if m.Cheapest != nil {
 		numbers = append(append(numbers, uint64(len(m.Cheapest))), m.Cheapest...)
@@ -37,6 +38,9 @@ func EncodeMetrics(c route.Choice) []byte {
 	}
 	if m.SendPrice.Set {
 		numbers = append(numbers, m.SendPrice.Cost)
+	}
+	if m.Began > 0 {
+		numbers = append(numbers, uint64(m.Began))
 	}
 	var b []byte
 	for _, n := range numbers {
@@ -77,6 +81,9 @@ func withMetrics(to route.Route, encoded []byte) (route.Route, error) {
 	}
 	if flags&flagSendPrice != 0 {
 		m.SendPrice = route.PriceOf(r.Varint())
+	}
+	if flags&flagBegan != 0 {
+		m.Began = int64(r.Varint())
 	}
 	if err := r.Err(); err != nil {
 		return to, fmt.Errorf("route metrics: %w", err)

@@ -11,6 +11,7 @@ var (
 	// olderMetrics are as relays up to 0.4.0 send them.
 	olderMetrics  = []byte{0x0d, 0x43, 0xf3, 0x43, 0xe8, 5, 1, 0x43, 0xf2, 2, 2, 9, 11}
 	sampleMetrics = []byte{0x40, 0x6d, 0x43, 0xf3, 0x43, 0xe8, 5, 1, 0x43, 0xf2, 2, 2, 9, 11, 15, 0}
+	datedMetrics  = []byte{0x40, 0xed, 0x43, 0xf3, 0x43, 0xe8, 5, 1, 0x43, 0xf2, 2, 2, 9, 11, 15, 0, 0xc0, 0, 1, 0, 0, 0, 0, 0}
 )
 
 func TestMetricsOnTheWire(t *testing.T) {
@@ -19,7 +20,9 @@ func TestMetricsOnTheWire(t *testing.T) {
 	}
 	sample := older
 	sample.Pays, sample.SendPrice = route.PriceOf(15), route.PriceOf(0)
-	for want, encoded := range map[*route.Metrics][]byte{&older: olderMetrics, &sample: sampleMetrics} {
+	dated := sample
+	dated.Began = 1 << 40
+	for want, encoded := range map[*route.Metrics][]byte{&older: olderMetrics, &sample: sampleMetrics, &dated: datedMetrics} {
 		if got := EncodeMetrics(route.Choice{Cold: 1011, Metrics: want}); !bytes.Equal(got, encoded) {
 			t.Errorf("encoded as % x, want % x", got, encoded)
 		}
@@ -31,7 +34,7 @@ func TestMetricsOnTheWire(t *testing.T) {
 		}
 	}
 	later := append(bytes.Clone(sampleMetrics), 7, 7)
-	later[1] |= 0x80
+	later[0] |= 0x01
 	wantMetrics(t, later, &sample)
 }
 
@@ -45,6 +48,7 @@ func wantMetrics(t *testing.T, encoded []byte, want *route.Metrics) {
 func FuzzMetrics(f *testing.F) {
 	f.Add(olderMetrics)
 	f.Add(sampleMetrics)
+	f.Add(datedMetrics)
 	f.Fuzz(func(t *testing.T, encoded []byte) {
 		r, err := withMetrics(route.Route{}, encoded)
 		if err != nil {
