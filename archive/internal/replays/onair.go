@@ -7,8 +7,6 @@ import (
 	"strings"
 	"time"
 
-	"github.com/moqmesh/moqmesh/internal/media/events"
-
 	"github.com/moqmesh/moqmesh/archive/internal/catalog"
 	"github.com/moqmesh/moqmesh/archive/internal/store"
 	"github.com/moqmesh/moqmesh/internal/media/timeline"
@@ -41,14 +39,25 @@ func (all onAir) has(at time.Duration) bool {
 	return slices.ContainsFunc(all, func(s stretch) bool { return s.from <= at && at < s.to })
 }
 
-// onAirUpTo returns what was on the air of a track, once that is decided up to a timestamp: a run that is taking over has no span yet.
-func (s *source) onAirUpTo(ctx context.Context, t *store.Track, at time.Duration) (all onAir) {
-	if s.whole || !s.followsMedia(t) {
-		return onAir{{math.MinInt64, math.MaxInt64}}
+// onAirTest returns a function that reports whether a group of a track was on the air, for groups up to last. Catalogs and indexes
+// describe all of a run.
+func (s *source) onAirTest(ctx context.Context, t *store.Track, last store.Group) func(store.Group) bool {
+	switch format := t.Format(); {
+	case s.whole:
+	case format.Kind != "":
+		stretches := s.onAirUpTo(ctx, t, t.Time(last.Timestamp))
+		return func(g store.Group) bool { return stretches.has(t.Time(g.Timestamp)) }
+	case s.followsSpans(t):
+		return s.dataOnAirUpTo(ctx, t, last.Number).has
 	}
+	return func(store.Group) bool { return true }
+}
+
+// onAirUpTo returns what was on the air of audio or video, once that is decided up to a timestamp: a run that is taking over has no span yet.
+func (s *source) onAirUpTo(ctx context.Context, t *store.Track, at time.Duration) (all onAir) {
 	for _, span := range s.awaitSpans(ctx, at) {
 		to := time.Duration(math.MaxInt64)
-		if !span.Open && span.To < s.run.MediaEnd() { // data can follow the last frame
+		if s.goesOnAfter(span) {
 			to = max(span.To, span.To+spanSlack) // it may overflow
 		}
 		all = append(all, stretch{s.firstGroupOf(ctx, t, span), to})
@@ -56,15 +65,9 @@ func (s *source) onAirUpTo(ctx context.Context, t *store.Track, at time.Duration
 	return all
 }
 
-// followsMedia reports whether the spans apply to the timestamps of a track. Catalogs and indexes describe all of a run, the API's
-// events exist only on the air, and a publisher's data can count on a clock of its own.
-func (s *source) followsMedia(t *store.Track) bool {
-	if !catalog.IsData(t.Format()) {
-		return t.Format().Kind != ""
-	}
-	from, to, _ := s.run.Span()
-	first := t.Time(t.Extent().MinTime)
-	return t.Name != events.APITrack && from-spanSlack <= first && first <= to
+// goesOnAfter reports whether the run has media after a span.
+func (s *source) goesOnAfter(span timeline.Span) bool {
+	return !span.Open && span.To < s.run.MediaEnd()
 }
 
 func (s *source) awaitSpans(ctx context.Context, at time.Duration) []timeline.Span {
@@ -115,8 +118,12 @@ func (s *source) aired(ctx context.Context, t *store.Track, groups []store.Group
 	if len(groups) == 0 {
 		return groups
 	}
-	stretches := s.onAirUpTo(ctx, t, t.Time(groups[len(groups)-1].Timestamp))
-	return slices.DeleteFunc(groups, func(g store.Group) bool { return !stretches.has(t.Time(g.Timestamp)) })
+	wasOnAir := s.onAirTest(ctx, t, groups[len(groups)-1])
+	return slices.DeleteFunc(groups, func(g store.Group) bool { return !wasOnAir(g) })
+}
+
+func (s *source) wasOnAir(ctx context.Context, t *store.Track, g store.Group) bool {
+	return s.onAirTest(ctx, t, g)(g)
 }
 
 // isAAC reports whether a track is a transcoder's AAC of another.
@@ -130,8 +137,7 @@ func (s *source) originalAired(ctx context.Context, aac *store.Track, group uint
 		return false
 	}
 	for first, err := range t.FramesWithin(ctx, group, 0, s.awaitRead) {
-		at := t.Time(first.Timestamp)
-		return err == nil && s.onAirUpTo(ctx, t, at).has(at)
+		return err == nil && s.wasOnAir(ctx, t, store.Group{Number: group, Timestamp: first.Timestamp})
 	}
 	return false
 }

@@ -35,6 +35,7 @@ type source struct {
 	stop         context.CancelFunc
 	whole        bool         // only this process reads it, so it has what was not on the air too
 	entries      sync.Map     // spanEntry -> time.Duration; see firstGroupOf
+	dataBounds   sync.Map     // dataBound -> uint64; see firstDataOf and endOfData
 	changes      sync.Map     // formatChange -> time.Duration; see findChanges
 	busy         atomic.Int64 // tracks that are open
 
@@ -194,7 +195,7 @@ func (s *source) copyGroup(ctx context.Context, t *store.Track, g *moq.GroupWrit
 	}
 	checked := false
 	for f, err := range t.FramesWithin(ctx, g.Sequence(), from, s.awaitRead) {
-		if at := t.Time(f.Timestamp); err == nil && !checked && !s.onAirUpTo(ctx, t, at).has(at) {
+		if err == nil && !checked && !s.wasOnAir(ctx, t, store.Group{Number: g.Sequence(), Timestamp: f.Timestamp}) {
 			err = cmp.Or(ctx.Err(), store.ErrNotFound)
 		}
 		switch checked = true; {

@@ -17,17 +17,18 @@ import (
 
 const aacTrack = "data" + transcoded.RecordedSuffix
 
-// recordBeside stores a group for each of the first seconds of a run, with timestamps from a second on.
+// recordBeside stores a group for each of the first seconds of a run that the track lacks, with timestamps from a second on.
 func recordBeside(t *testing.T, run *store.Run, track string, groups, from uint64) *store.Track {
 	w, err := run.Record(track, moq.TrackInfo{Timescale: 1})
 	check(t, err)
-	for group := range groups {
+	for group := uint64(w.Extent().Groups); group < groups; group++ {
 		_, _, err := w.Resume(t.Context(), group)
 		check(t, err)
 		check(t, w.Append(group, moq.Frame{Timestamp: from + group, Payload: []byte(track)}))
 		check(t, w.Finish(group, true))
 		w.Leave(group)
 	}
+	check(t, w.Close())
 	return run.Track(track)
 }
 
@@ -45,6 +46,14 @@ func TestWhatAStandbySentIsOnlyTheOwners(t *testing.T) {
 		run := r.store.Run("cam", "b")
 		recordBeside(t, run, aacTrack, 22, 500) // a transcoder has the timestamps within the frames, which can count on another clock
 		recordBeside(t, run, "bids", 22, 0).Describe(catalog.APIEvents(), false)
+		ownClocks := map[string]uint64{"by the calendar": 1_800_000_000, "ahead of the media": 10}
+		for name, from := range ownClocks {
+			recordBeside(t, run, name, 22, from).Describe(catalog.APIEvents(), false)
+		}
+		time.Sleep(3 * time.Second)
+		for name, from := range ownClocks {
+			recordBeside(t, run, name, 25, from)
+		}
 		sending.Wait()
 		standby.end()
 		time.Sleep(10 * time.Second)
@@ -63,8 +72,44 @@ func TestWhatAStandbySentIsOnlyTheOwners(t *testing.T) {
 				t.Errorf("the replay has group %d of the events: %t", group, served)
 			}
 		}
+		for name := range ownClocks {
+			for group := range uint64(25) {
+				if served := r.fetch(replay.Path("cam", "b"), name, group) != nil; served != (group >= 21) { // the newest of the backlog
+					t.Errorf("the replay has group %d of the data %s: %t", group, name, served)
+				}
+			}
+		}
 		if status := r.call("GET", "/clip/cam?run=b&off_air=1").Code; status != http.StatusForbidden {
 			t.Errorf("anybody who asks for what was not on the air gets %d", status)
+		}
+	})
+}
+
+// The primary is off the air from 10.6 s to 30.6 s. It has a group of data for each second, and sends those of that time on its return.
+func TestDataBetweenTwoSpansIsOnlyTheOwners(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		r := newRig(t)
+		primary, standby := r.publish("cam", "primary", "a"), r.publish(".idle", "standby", "b")
+		var sending sync.WaitGroup
+		sending.Go(func() { primary.send(40 * time.Second) })
+		sending.Go(func() { standby.send(35 * time.Second) })
+		time.Sleep(10_600 * time.Millisecond)
+		const clock = 1_800_000_000
+		run := r.store.Run("cam", "a")
+		recordBeside(t, run, "bids", 11, clock).Describe(catalog.APIEvents(), false)
+		takeover := r.origin.Publish("cam", standby.broadcast)
+		time.Sleep(20 * time.Second)
+		takeover.Withdraw()
+		time.Sleep(300 * time.Millisecond)
+		recordBeside(t, run, "bids", 31, clock)
+		time.Sleep(3 * time.Second)
+		recordBeside(t, run, "bids", 34, clock)
+		sending.Wait()
+
+		for group := range uint64(34) {
+			if served := r.fetch(replay.Path("cam", "a"), "bids", group) != nil; served != (group <= 10 || group >= 30) {
+				t.Errorf("the replay has group %d: %t", group, served)
+			}
 		}
 	})
 }

@@ -207,6 +207,8 @@ type Query struct {
 	Pages func(Extent) bool
 	// Limit is about the most groups to return; 0 = all. Beyond it the older ones are thinned out evenly.
 	Limit int
+	// AsArrived leaves each group the date of its arrival, see [Track.Sort].
+	AsArrived bool
 }
 
 // Groups returns the listed groups of the pages that q selects, by number.
@@ -242,9 +244,15 @@ func (t *Track) Groups(ctx context.Context, q Query) (groups []Group, err error)
 			return nil, err
 		}
 	}
-	t.Sort(groups)
+	if q.AsArrived {
+		slices.SortFunc(groups, byNumber)
+	} else {
+		t.Sort(groups)
+	}
 	return groups, nil
 }
+
+func byNumber(a, b Group) int { return cmp.Compare(a.Number, b.Number) }
 
 // A group that arrived between these times later than the next one suggests came late, as after a restart. Less is jitter or
 // drift; more is a jump of the timestamps.
@@ -252,7 +260,7 @@ const minLate, maxLate = 500 * time.Millisecond, 2 * time.Minute
 
 // Sort sorts groups by number, and dates those that arrived late by the ones that follow.
 func (t *Track) Sort(groups []Group) {
-	slices.SortFunc(groups, func(a, b Group) int { return cmp.Compare(a.Number, b.Number) })
+	slices.SortFunc(groups, byNumber)
 	for i := len(groups) - 2; i >= 0; i-- {
 		g, next := &groups[i], groups[i+1]
 		if next.Timestamp < g.Timestamp {
