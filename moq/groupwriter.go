@@ -68,6 +68,7 @@ func (w *GroupWriter) beginLocked(timestamp, size uint64) error {
 	case g.err != nil:
 		return g.err
 	case g.set != nil: // a route that carries only frames continues the group
+		w.feed.noteFrame(position{g.Sequence, frameOf(w.stream.next)})
 		return w.beginObjectLocked(timestamp, size, Object{ID: w.stream.next, Stamped: true})
 	case w.left > 0 || w.at > len(g.frames):
 		return ErrWrongSize
@@ -78,6 +79,7 @@ func (w *GroupWriter) beginLocked(timestamp, size uint64) error {
 	case w.at >= 0 && uint64(g.frames[w.at].size) != size:
 		return ErrMalformed // differs from what the other feed delivered
 	}
+	w.feed.noteFrame(position{g.Sequence, g.first + w.at})
 	w.at++
 	w.left = size
 	return nil

@@ -199,7 +199,7 @@ func (s *feedSet) advance(elapsed time.Duration, bytes uint64) (stalled bool) {
 			s.settle()
 		}
 	case joining.onTryout():
-		takesOver, failed := joining.tryout.advance(elapsed, bytes)
+		takesOver, failed := s.advanceTryout(joining, elapsed, bytes)
 		if takesOver {
 			joining.tryout = nil
 			s.catchUp(joining)

@@ -62,7 +62,7 @@ type flow struct {
 	began    time.Time // when the flow got its readers
 	tried    time.Time // when another route was last tried because the flow had stopped
 	switched time.Time // when the flow last changed its route
-	hindered bool      // it has left a route that was suspect, slow or full
+	hindered bool      // it has left a route that was suspect, slow, full or late
 	forgive  bool      // its lag so far does not count
 	bitrate  bitrate
 	pending  *Switch // whose gap is not over yet

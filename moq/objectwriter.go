@@ -116,6 +116,7 @@ func (w *GroupWriter) BeginObject(timestamp, size uint64, o Object) error {
 	g := w.g
 	g.track.mu.Lock()
 	defer g.track.mu.Unlock()
+	w.feed.noteFrame(position{g.Sequence, frameOf(o.ID)})
 	switch {
 	case g.set != nil && w.holdLocked(timestamp, size, o):
 		return nil
