@@ -35,8 +35,8 @@ func TestTokens(t *testing.T) {
 			theirs(nil, "generate", "--key", key, "--algorithm", algorithm)
 			token := theirs(nil, "sign", "--key", key, "--root", "demo", "--publish", "cam", "--subscribe", "")
 			expectClaims(t, ours(token, "verify", "--key", key), `{"root":"demo","publish":["cam/**"],"subscribe":["**"]}`)
-			token = ours(nil, "sign", "--key", key, "--root", "demo", "--publish", "cam/**", "--subscribe", "**")
-			expectClaims(t, theirs(token, "verify", "--key", key, "--root", "demo"), `{"root":"demo","put":["cam"],"get":[""]}`)
+			token = ours(nil, "sign", "--key", key, "--root", "demo", "--publish", "cam/**", "--subscribe", "**", "--expires", "4102444800")
+			expectClaims(t, theirs(token, "verify", "--key", key, "--root", "demo"), `{"root":"demo","put":["cam"],"get":[""],"exp":4102444800}`)
 		})
 	}
 }
