@@ -9,10 +9,13 @@ import (
 	"testing"
 	"time"
 
+	"github.com/moqmesh/moqmesh/control/conf"
 	"github.com/moqmesh/moqmesh/control/heartbeat"
 	"github.com/moqmesh/moqmesh/control/internal/store"
 	"github.com/moqmesh/moqmesh/internal/controlapi/apitypes"
+	"github.com/moqmesh/moqmesh/internal/controlapi/tokenid"
 	"github.com/moqmesh/moqmesh/internal/replay"
+	"github.com/moqmesh/moqmesh/internal/rights"
 	"github.com/moqmesh/moqmesh/relay/auth"
 	"github.com/moqmesh/moqmesh/token"
 )
@@ -328,5 +331,47 @@ func TestShowThatWasLiveInTheBackupIsNotLiveAfterIt(t *testing.T) {
 	}
 	if archive.report(i, airedRun(cam, "night", "a", time.Time{})); !i.grant(guest).MaySubscribe(replay.Path(cam, "night")) {
 		t.Error("the ticket does not rewind it, although it is still live")
+	}
+}
+
+// restoredAfter makes a backup, calls changes, and returns an API on the restored store to which the archive has reported.
+func restoredAfter(t *testing.T, i *instance, cfg conf.Control, changes func()) *instance {
+	t.Helper()
+	archive := new(fakeArchive)
+	archive.report(i)
+	var backup bytes.Buffer
+	if err := i.s.store.Backup(t.Context(), time.Now(), &backup); err != nil {
+		t.Fatal(err)
+	}
+	changes()
+	archive.report(i)
+	i.stop()
+	cfg.Store = restored(t, backup.Bytes())
+	i = start(t, cfg)
+	archive.report(i)
+	return i
+}
+
+func TestRestoreSparesWhatOtherKeysIssuedBeforeTheBackup(t *testing.T) {
+	cfg := settings(t)
+	i := start(t, cfg)
+	scope, key := i.account()
+	stream := i.stream(key, `{"namespace":"cam"}`)
+	other := read[struct{ ID, Key string }](i.call("POST", "/v1/accounts/"+scope+"/keys", testOperator, `{}`).want(201))
+	before, after := i.issue("viewer", other.Key, stream, ""), Descriptor{}
+	i = restoredAfter(t, i, cfg, func() {
+		after = i.issue("viewer", other.Key, stream, "")
+		i.call("DELETE", "/v1/accounts/"+scope+"/keys/"+other.ID, testOperator, "").want(204)
+	})
+	if i.accepted(before.Token) || i.accepted(after.Token) {
+		t.Error("a ticket of the withdrawn key works again")
+	}
+	file, err := token.ParseScopeFile(i.s.docs.Snapshot().ScopeFileContent())
+	if err != nil {
+		t.Fatal(err)
+	}
+	earlier := rights.Credential{Account: scope, ID: tokenid.New(stream, "earlier"), Holder: "buyer", Issued: time.Now().Add(-time.Minute)}
+	if earlier.Closed(file) {
+		t.Error("a ticket that another key had issued a minute before the backup is closed")
 	}
 }

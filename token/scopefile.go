@@ -74,8 +74,9 @@ type Account struct {
 type Stream struct {
 	// OneViewer: each seat is for one viewer.
 	OneViewer bool `json:"one_viewer,omitempty"`
-	// ClosedUntil and ClosedToAnonymous stand in for ids that do not fit into [Account.Closed]. They close the tokens that were issued
-	// up to a time in Unix seconds, and those of anonymous viewers.
+	// ClosedFrom, ClosedUntil and ClosedToAnonymous stand in for ids that [Account.Closed] lacks. They close the tokens that were issued
+	// from one time up to another, in Unix seconds, and those of anonymous viewers.
+	ClosedFrom        int64 `json:"closed_from,omitempty"`
 	ClosedUntil       int64 `json:"closed_until,omitempty"`
 	ClosedToAnonymous bool  `json:"closed_to_anonymous,omitempty"`
 	// Rewind: its viewers may rewind without a grant of their own.

@@ -39,12 +39,12 @@ func (c Credential) Closed(file *token.ScopeFile) bool {
 	return !c.open(file) || file.Lost(c.ID, c.Issued) || c.KeyID != "" && !file.Knows(c.KeyID) || c.closedWithOthers(c.facts(file))
 }
 
-// closedWithOthers reports whether the token is among those that are closed together, because too many are for a list.
+// closedWithOthers reports whether the token is among those that are closed together, because a list cannot name them.
 func (c Credential) closedWithOthers(facts token.Stream) bool {
 	if tokenid.Anonymous(c.Holder) {
 		return facts.ClosedToAnonymous
 	}
-	return facts.ClosedUntil != 0 && c.Issued.Unix() <= facts.ClosedUntil
+	return facts.ClosedUntil != 0 && facts.ClosedFrom <= max(c.Issued.Unix(), 0) && c.Issued.Unix() <= facts.ClosedUntil
 }
 
 // Reaches reports whether the token may use an absolute path that its patterns cover.

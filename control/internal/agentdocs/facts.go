@@ -61,12 +61,19 @@ func closingFacts(closed, named []store.Closed, all bool, streams *streamDocs) (
 			continue
 		}
 		s := standIns[key]
-		s.ClosedUntil, s.ClosedToAnonymous = max(s.ClosedUntil, c.Issued.Unix()), s.ClosedToAnonymous || c.Issued.IsZero()
+		switch from := max(c.Since.Unix(), 0); {
+		case c.Issued.IsZero():
+			s.ClosedToAnonymous = true
+		case s.ClosedUntil == 0:
+			s.ClosedFrom, s.ClosedUntil = from, c.Issued.Unix()
+		default:
+			s.ClosedFrom, s.ClosedUntil = min(s.ClosedFrom, from), max(s.ClosedUntil, c.Issued.Unix())
+		}
 		standIns[key] = s
 	}
 	for key, standIn := range standIns {
-		facts = append(facts, fact{key[0], key[1], math.MinInt64, len(`:{"closed_until":1800000000,"closed_to_anonymous":true},`), func(s *token.Stream) {
-			s.ClosedUntil, s.ClosedToAnonymous = standIn.ClosedUntil, standIn.ClosedToAnonymous
+		facts = append(facts, fact{key[0], key[1], math.MinInt64, len(`:{"closed_from":1800000000,"closed_until":1800000000,"closed_to_anonymous":true},`), func(s *token.Stream) {
+			s.ClosedFrom, s.ClosedUntil, s.ClosedToAnonymous = standIn.ClosedFrom, standIn.ClosedUntil, standIn.ClosedToAnonymous
 		}})
 	}
 	return facts

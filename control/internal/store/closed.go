@@ -6,7 +6,7 @@ import (
 	"slices"
 )
 
-const selectClosed = `SELECT id, scope, expires_ms, issued_ms FROM closed`
+const selectClosed = `SELECT id, scope, expires_ms, issued_ms, since_ms FROM closed`
 
 // closedSince returns all closed tokens, those that expire last first. known are those of the scope revision rev, and are not
 // read again: there can be hundreds of thousands, and every kick makes a new revision. q must see one state of the store.

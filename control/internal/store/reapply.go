@@ -66,6 +66,13 @@ func reviseStreams(ctx context.Context, tx *sql.Tx, now time.Time) error {
 	return bump(ctx, tx, routesRevision, now)
 }
 
+// backupTime returns that of the backup which the store was restored from; zero = it was not.
+func backupTime(ctx context.Context, q querier) (time.Time, error) {
+	var at sql.Null[int64]
+	err := q.QueryRowContext(ctx, `SELECT MAX(value) FROM revisions WHERE name = $1`, awaiting).Scan(&at)
+	return timeOrZero(at), err
+}
+
 // unconfirmedSince returns the time of the backup in Unix milliseconds, if streams are waiting for confirmation.
 func unconfirmedSince(ctx context.Context, q querier) (backup int64, waiting bool, err error) {
 	err = q.QueryRowContext(ctx, `SELECT value FROM revisions WHERE name = $1 AND EXISTS (SELECT 1 FROM streams WHERE unconfirmed <> 0)`, awaiting).Scan(&backup)
@@ -152,11 +159,11 @@ func (s *Store) reapply(ctx context.Context, now time.Time, w apitypes.Withdrawa
 	case accountStopped:
 		return s.suspend(ctx, now, w.Scope)
 	case forgotten: // if some of them came after the backup, any of the account's keys and tokens may have been withdrawn
-		var doubt bool
-		err = s.read.QueryRowContext(ctx, `SELECT EXISTS (SELECT 1 FROM revisions WHERE name = $1 AND value < $2)`, awaiting, w.At).Scan(&doubt)
-		if doubt {
-			return s.suspend(ctx, now, w.Scope)
+		backup, err := backupTime(ctx, s.read)
+		if backup.IsZero() || w.At <= toMs(backup) {
+			return err
 		}
+		return s.suspend(ctx, now, w.Scope)
 	case memberRemoved:
 		return s.Members().Remove(ctx, now, w.ID)
 	case webhookRemoved:
@@ -230,10 +237,20 @@ func (s *Store) closeAllUnknown(ctx context.Context, now time.Time, w apitypes.W
 	return s.closeUnknown(ctx, now, all...)
 }
 
-// closeUnknown has relays refuse tokens that the store has no record of.
+// maxSaveTime is how long it can take from the issue of a token until a backup has it.
+const maxSaveTime = 5 * time.Second
+
+// closeUnknown has relays refuse tokens that the store has no record of. It knows all that were issued before its backup.
 func (s *Store) closeUnknown(ctx context.Context, now time.Time, all ...Closed) error {
 	return s.change(ctx, "close tokens", func(tx *sql.Tx) error {
+		backup, err := backupTime(ctx, tx)
+		if err != nil {
+			return err
+		}
 		for _, c := range all {
+			if !backup.IsZero() {
+				c.Since = backup.Add(-maxSaveTime)
+			}
 			if err := addClosed(ctx, tx, c); err != nil {
 				return err
 			}
@@ -243,8 +260,8 @@ func (s *Store) closeUnknown(ctx context.Context, now time.Time, all ...Closed) 
 }
 
 func addClosed(ctx context.Context, tx *sql.Tx, c Closed) error {
-	_, err := tx.ExecContext(ctx, `INSERT INTO closed (id, scope, expires_ms, after_rev, issued_ms)
-		VALUES ($1, $2, $3, (SELECT value FROM revisions WHERE name = 'scope'), $4) ON CONFLICT (id) DO NOTHING`,
-		c.ID, c.Scope, toMs(c.Expires), timeOrNull(c.Issued))
+	_, err := tx.ExecContext(ctx, `INSERT INTO closed (id, scope, expires_ms, after_rev, issued_ms, since_ms)
+		VALUES ($1, $2, $3, (SELECT value FROM revisions WHERE name = 'scope'), $4, $5) ON CONFLICT (id) DO NOTHING`,
+		c.ID, c.Scope, toMs(c.Expires), timeOrNull(c.Issued), timeOrNull(c.Since))
 	return err
 }

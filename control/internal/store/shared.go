@@ -64,6 +64,7 @@ type Closed struct {
 	ID, Scope string
 	Expires   time.Time
 	Issued    time.Time // of its last renewal; zero = its viewer is anonymous
+	Since     time.Time // if it stands for [UnknownTokens], those from then up to Issued; zero = all up to Issued
 }
 
 // Revisions returns the current revisions with one small query.
@@ -232,9 +233,9 @@ func (s *database) snapshot() *sql.TxOptions {
 
 func scanClosed(scan func(...any) error) (c Closed, err error) {
 	var expires int64
-	var issued sql.Null[int64]
-	err = scan(&c.ID, &c.Scope, &expires, &issued)
-	c.Expires, c.Issued = fromMs(expires), timeOrZero(issued)
+	var issued, since sql.Null[int64]
+	err = scan(&c.ID, &c.Scope, &expires, &issued, &since)
+	c.Expires, c.Issued, c.Since = fromMs(expires), timeOrZero(issued), timeOrZero(since)
 	return c, err
 }
 
