@@ -375,3 +375,26 @@ func TestRestoreSparesWhatOtherKeysIssuedBeforeTheBackup(t *testing.T) {
 		t.Error("a ticket that another key had issued a minute before the backup is closed")
 	}
 }
+
+func TestRestoreKeepsNarrowerSettingsAndDeletedAccountsClosed(t *testing.T) {
+	cfg := settings(t)
+	i := start(t, cfg)
+	scope, key := i.account()
+	gone, goneKey := i.account()
+	second := read[struct{ Key string }](i.call("POST", "/v1/accounts/"+gone+"/keys", testOperator, `{}`).want(201)).Key
+	i.call("PATCH", "/v1/accounts/"+scope, testOperator, `{"shared_seats":true}`).want(200)
+	stream := i.stream(key, `{"namespace":"cam","hls_access":"always","seats":9,"shared_seats":true}`)
+	i = restoredAfter(t, i, cfg, func() {
+		i.call("PATCH", "/v1/streams/"+stream, key, `{"hls_access":"never","one_viewer_per_seat":true,"shared_seats":false}`).want(200)
+		i.call("PATCH", "/v1/accounts/"+scope, testOperator, `{"one_viewer_per_seat":true,"shared_seats":false}`).want(200)
+		i.call("DELETE", "/v1/accounts/"+gone, testOperator, "").want(204)
+	})
+	if v := read[Stream](i.call("GET", "/v1/streams/"+stream, key, "").want(200)); v.HLSAccess != apitypes.HLSNever || !v.OneViewer || v.SharedSeats {
+		t.Errorf("the stream is %+v", v)
+	}
+	if a := read[Account](i.call("GET", "/v1/accounts/"+scope, testOperator, "").want(200)); !a.OneViewer || a.SharedSeats {
+		t.Errorf("the account is %+v", a)
+	}
+	i.call("GET", "/v1/streams", goneKey, "").want(401)
+	i.call("GET", "/v1/streams", second, "").want(401)
+}

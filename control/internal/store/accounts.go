@@ -143,6 +143,9 @@ func (s accountTables) UpdateAccount(ctx context.Context, now time.Time, scope s
 				return err
 			}
 		}
+		if err := noteSeatRules(ctx, tx, now, scope, "", seatRules{was.OneViewer, was.SharedSeats}, seatRules{a.OneViewer, a.SharedSeats}); err != nil {
+			return err
+		}
 		if err := bump(ctx, tx, scopeRevision, now); err != nil || was.OneViewer == a.OneViewer && !limited {
 			return err
 		}
@@ -168,7 +171,7 @@ func (s accountTables) RemoveAccount(ctx context.Context, now time.Time, scope s
 		if err := closeTokens(ctx, tx, now, `scope = $2`, scope); err != nil {
 			return err
 		}
-		if err := noteWithdrawal(ctx, tx, now, apitypes.Withdrawn{Kind: accountStopped, Scope: scope}); err != nil {
+		if err := noteWithdrawal(ctx, tx, now, apitypes.Withdrawn{Kind: accountRemoved, Scope: scope}); err != nil {
 			return err
 		}
 		return bump(ctx, tx, routesRevision, now)

@@ -150,6 +150,14 @@ func (s *Store) reapply(ctx context.Context, now time.Time, w apitypes.Withdrawa
 		return s.reapplyPrivate(ctx, now, w)
 	case rewindOff:
 		_, err = s.UpdateStream(ctx, w.Scope, w.Stream, func(v *Stream) { v.Rewind = false })
+	case hlsNarrowed:
+		_, err = s.UpdateStream(ctx, w.Scope, w.Stream, func(v *Stream) {
+			if stricterHLS(w.ID, v.HLSAccess) {
+				v.HLSAccess = w.ID
+			}
+		})
+	case oneViewerOn, sharingOff:
+		return s.reapplySeatRule(ctx, now, w)
 	case recordingClosed:
 		return s.change(ctx, "close recording", func(tx *sql.Tx) error { return choose(ctx, tx, now, w.Stream, []string{w.ID}, false, false) })
 	case recordingsClosed:
@@ -158,12 +166,14 @@ func (s *Store) reapply(ctx context.Context, now time.Time, w apitypes.Withdrawa
 		return cmp.Or(s.reapplyPrivate(ctx, now, w), s.shutStream(ctx, now, w.Stream), s.closeUnknown(ctx, now, issuedBefore(w, w.Stream)))
 	case accountStopped:
 		return s.suspend(ctx, now, w.Scope)
+	case accountRemoved:
+		return s.shutAccount(ctx, now, w.Scope)
 	case forgotten: // if some of them came after the backup, any of the account's keys and tokens may have been withdrawn
 		backup, err := backupTime(ctx, s.read)
 		if backup.IsZero() || w.At <= toMs(backup) {
 			return err
 		}
-		return s.suspend(ctx, now, w.Scope)
+		return s.shutAccount(ctx, now, w.Scope)
 	case memberRemoved:
 		return s.Members().Remove(ctx, now, w.ID)
 	case webhookRemoved:
@@ -180,6 +190,33 @@ func (s *Store) reapply(ctx context.Context, now time.Time, w apitypes.Withdrawa
 
 func (s *Store) suspend(ctx context.Context, now time.Time, scope string) error {
 	_, err := s.UpdateAccount(ctx, now, scope, func(a *Account) { a.Suspended = cmp.Or(a.Suspended, &now) })
+	return err
+}
+
+// shutAccount suspends an account, and deletes its keys, with which it could still call the API.
+func (s *Store) shutAccount(ctx context.Context, now time.Time, scope string) error {
+	return cmp.Or(s.suspend(ctx, now, scope), s.change(ctx, "remove account keys", func(tx *sql.Tx) error {
+		_, err := tx.ExecContext(ctx, `UPDATE accounts SET secret_hash = '' WHERE scope = $1`, scope)
+		if err == nil {
+			_, err = tx.ExecContext(ctx, `DELETE FROM account_keys WHERE scope = $1`, scope)
+		}
+		return err
+	}))
+}
+
+func (s *Store) reapplySeatRule(ctx context.Context, now time.Time, w apitypes.Withdrawal) (err error) {
+	apply := func(oneViewer, shared *bool) {
+		if w.Kind == oneViewerOn {
+			*oneViewer = true
+		} else {
+			*shared = false
+		}
+	}
+	if w.Stream == "" {
+		_, err = s.UpdateAccount(ctx, now, w.Scope, func(a *Account) { apply(&a.OneViewer, &a.SharedSeats) })
+	} else {
+		_, err = s.UpdateStream(ctx, w.Scope, w.Stream, func(v *Stream) { apply(&v.OneViewer, &v.SharedSeats) })
+	}
 	return err
 }
 

@@ -48,6 +48,12 @@ func (s *database) changeAccess(ctx context.Context, tx *sql.Tx, now time.Time, 
 	if err == nil && was.Rewind && !v.Rewind {
 		err = narrow(ctx, tx, now, *v, rewindOff, "")
 	}
+	if err == nil && stricterHLS(v.HLSAccess, was.HLSAccess) {
+		err = noteWithdrawal(ctx, tx, now, apitypes.Withdrawn{Kind: hlsNarrowed, Scope: v.Scope, Stream: v.ID, ID: v.HLSAccess})
+	}
+	if err == nil {
+		err = noteSeatRules(ctx, tx, now, v.Scope, v.ID, seatRules{was.OneViewer, was.SharedSeats}, seatRules{v.OneViewer, v.SharedSeats})
+	}
 	if err != nil || was.Public == v.Public && was.Rewind == v.Rewind && was.oneViewer() == v.oneViewer() {
 		return err
 	}

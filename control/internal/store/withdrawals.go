@@ -3,6 +3,7 @@ package store
 import (
 	"context"
 	"database/sql"
+	"slices"
 	"time"
 
 	"github.com/moqmesh/moqmesh/internal/controlapi/apitypes"
@@ -23,7 +24,11 @@ const (
 	recordingClosed  = "recording"
 	recordingsClosed = "recordings"
 	streamRemoved    = "stream"
-	accountStopped   = "account" // it is suspended or deleted
+	accountStopped   = "account" // it is suspended
+	accountRemoved   = "account-deleted"
+	hlsNarrowed      = "hls"          // the id is the new hls_access
+	oneViewerOn      = "one-viewer"   // of a stream, or without one of the account
+	sharingOff       = "shared-seats" // likewise
 	memberRemoved    = "member"
 	webhookRemoved   = "webhook"
 	keysRevoked      = "signing-keys"
@@ -40,6 +45,25 @@ const (
 // noteWithdrawal saves one that is made now. It makes a new revision, so a transaction calls it last.
 func noteWithdrawal(ctx context.Context, tx *sql.Tx, now time.Time, what apitypes.Withdrawn) error {
 	return saveWithdrawal(ctx, tx, now, apitypes.Withdrawal{Withdrawn: what, At: toMs(now)})
+}
+
+// seatRules are the settings of a stream or an account that say whether viewers may share a seat.
+type seatRules struct{ oneViewer, shared bool }
+
+// noteSeatRules notes those that have become stricter. stream is "" for an account's.
+func noteSeatRules(ctx context.Context, tx *sql.Tx, now time.Time, scope, stream string, was, is seatRules) (err error) {
+	if is.oneViewer && !was.oneViewer {
+		err = noteWithdrawal(ctx, tx, now, apitypes.Withdrawn{Kind: oneViewerOn, Scope: scope, Stream: stream})
+	}
+	if err == nil && was.shared && !is.shared {
+		err = noteWithdrawal(ctx, tx, now, apitypes.Withdrawn{Kind: sharingOff, Scope: scope, Stream: stream})
+	}
+	return err
+}
+
+// stricterHLS reports whether one hls_access gives fewer viewers HLS than another.
+func stricterHLS(a, b string) bool {
+	return slices.Index(apitypes.HLSAccesses, a) > slices.Index(apitypes.HLSAccesses, b)
 }
 
 func saveWithdrawal(ctx context.Context, tx *sql.Tx, now time.Time, w apitypes.Withdrawal) error {

@@ -71,7 +71,7 @@ func testWithdrawalsAreShared(t *testing.T, s *Store) {
 		must(t, err)
 		v, err := stream(ctx, restored.read, "st_"+x)
 		must(t, err)
-		if (a.Suspended != nil) != inDoubt || v.Unconfirmed != inDoubt || v.Public == inDoubt {
+		if (a.Suspended != nil) != inDoubt || (a.SecretHash == "") != inDoubt || v.Unconfirmed != inDoubt || v.Public == inDoubt {
 			t.Errorf("after the restore %s is suspended: %t, and its stream is public: %t", a.Scope, a.Suspended != nil, v.Public)
 		}
 	}

@@ -74,7 +74,7 @@ const (
 	HLSNever         = "never"
 )
 
-// HLSAccesses lists those values.
+// HLSAccesses lists those values, the strictest last.
 var HLSAccesses = []string{HLSAlways, HLSUnlessLimited, HLSNever}
 
 // KeyPlaceholder and TokenPlaceholder stand in an address for a secret that the API does not have.
