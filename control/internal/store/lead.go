@@ -1,8 +1,10 @@
 package store
 
 import (
+	"cmp"
 	"context"
 	"crypto/rand"
+	"errors"
 	"sync"
 	"time"
 )
@@ -15,7 +17,7 @@ const leadPeriod = 2 * time.Second
 const lease = 10 * time.Second
 
 // Leads reports whether this instance does what must be done once, such as sending an alert. With an SQLite file it
-// always does. While the store is unreachable the leader stays, and after a lease every instance leads: twice is better than never.
+// always does. If the store has been unreachable for a while, every instance leads: twice is better than never.
 func (s *database) Leads() bool { return s.Term() != 0 }
 
 // Many reports whether several instances may share the store.
@@ -84,6 +86,9 @@ func (s *database) askLead(ctx context.Context, me string) {
 		WHERE n.value = excluded.value OR ABS(excluded.at_ms - n.at_ms) >= $2`, me, lease.Milliseconds()))
 	s.lead.mu.Lock()
 	defer s.lead.mu.Unlock()
+	if err != nil {
+		err = cmp.Or(ctx.Err(), err)
+	}
 	s.lead.take(began, time.Now(), holds > 0, err)
 }
 
@@ -103,6 +108,7 @@ type lead struct {
 	answered time.Time // time of that request; zero = none
 	failing  time.Time // since when the store does not respond; zero = it does
 	failed   time.Time // last failed request
+	silent   bool      // a request has timed out since the last response
 	yielded  time.Time // when Yield was last called
 }
 
@@ -117,15 +123,16 @@ func (l *lead) take(asked, now time.Time, holds bool, err error) {
 	default:
 		l.failed = now
 	}
+	l.silent = err != nil && (l.silent || errors.Is(err, context.DeadlineExceeded))
 	if !before && l.leads(now) {
 		l.term++
 	}
 }
 
-// leads is false if no request was made for a while: another instance may lead by now. A leader whose requests fail stays one, since it
-// has to send the alert about that just when its lease runs out.
+// leads is false if no request was made for a while: another instance may lead by now. A leader that is refused stays one, since the
+// database is then down for all, and the alert about that is due just when the lease runs out. One that gets no answer may be cut off.
 func (l *lead) leads(now time.Time) bool {
-	stays := l.holds && within(l.failing, l.answered) && !within(now, l.yielded)
+	stays := l.holds && !l.silent && within(l.failing, l.answered) && !within(now, l.yielded)
 	if !l.failing.IsZero() && (stays || l.failed.Sub(l.failing) >= lease) {
 		return within(now, l.failed)
 	}

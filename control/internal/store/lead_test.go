@@ -2,18 +2,19 @@ package store
 
 import (
 	"context"
+	"syscall"
 	"testing"
 	"time"
 
 	"github.com/moqmesh/moqmesh/internal/test/testpostgres"
 )
 
-// TestLease: the lead ends with the lease, and comes back only with an answer. While nobody
-// can be asked the leader stays, and after a lease everybody leads.
+// TestLease: the lead ends with the lease, and comes back only with an answer. While the database
+// refuses the leader stays, and after a lease without an answer everybody leads.
 func TestLease(t *testing.T) {
 	var l lead
 	at := func(s int) time.Time { return noon.Add(time.Duration(s) * time.Second) }
-	const nothing, yes, no, down = 0, 1, 2, 3
+	const nothing, yes, no, down, refused = 0, 1, 2, 3, 4
 	for _, step := range []struct {
 		at, answer int
 		term       uint64 // 0 = it does not lead
@@ -32,18 +33,18 @@ func TestLease(t *testing.T) {
 		{121, yes, 3},
 		{122, down, 3}, // one failure changes nothing
 		{123, yes, 3},
-		{125, down, 3},
-		{133, down, 3}, // the alert about the store is due now, so the leader stays
-		{135, down, 3},
+		{125, refused, 3},
+		{133, refused, 3}, // the alert about the store is due now, so the leader stays
+		{135, refused, 3},
 		{137, no, 0},
+		{139, yes, 4},
+		{143, down, 4},
+		{149, down, 0}, // it may be cut off, and another may lead
+		{151, refused, 0},
 	} {
 		now := at(step.at)
 		if step.answer != nothing {
-			var err error
-			if step.answer == down {
-				err = context.DeadlineExceeded
-			}
-			l.take(now, now, step.answer == yes, err)
+			l.take(now, now, step.answer == yes, map[int]error{down: context.DeadlineExceeded, refused: syscall.ECONNREFUSED}[step.answer])
 		}
 		term := l.term
 		if !l.leads(now) {
