@@ -26,7 +26,7 @@ type Cache struct {
 	expired  atomic.Int64 // groups dropped because of their age
 	shed     atomic.Int64 // see CacheStats
 	unmerged atomic.Int64 // see CacheStats
-	clock    atomic.Int64 // the time of the last Advance, in Unix ms
+	clock    atomic.Int64 // the time of the last SetTime or Advance, in Unix ms
 	head     int          // bytes of each payload that are stored; 0 = all
 
 	spawn   func(job func()) // see Origin.WakeWith; nil = none
@@ -247,10 +247,14 @@ func (e *cacheEntry) link(before *cacheEntry) {
 	before.prev.next, before.prev = e, e
 }
 
+// SetTime is [Cache.Advance] for a cache whose groups must not expire. New groups are dated by that time, which tells a relay
+// whether their stream was public by then.
+func (c *Cache) SetTime(now time.Time) { c.clock.Store(now.UnixMilli()) }
+
 // Advance sets the time and drops groups that are too old. Call it about once a second. Groups
 // that were written before the first call count as written then.
 func (c *Cache) Advance(now time.Time) {
-	c.clock.Store(now.UnixMilli())
+	c.SetTime(now)
 	c.mu.Lock()
 	c.began, c.now = cmp.Or(c.began, now), now
 	partitions := slices.Collect(maps.Values(c.partitions))

@@ -71,17 +71,20 @@ func NewRelays(urls []string, cfg Config) (*Relays, error) {
 func (r *Relays) Run(ctx context.Context, up func(*Client)) (err error) {
 	r.setFailure(nil)
 	defer func() { r.setFailure(err) }()
-	var expiring sync.WaitGroup
-	defer expiring.Wait()
+	var ticking sync.WaitGroup
+	defer ticking.Wait()
 	ctx, stop := context.WithCancel(ctx)
 	defer stop()
+	tick := r.cfg.Origin.Cache().SetTime
+	tick(time.Now())
 	if r.cfg.ExpireCache {
-		expiring.Go(func() {
-			for now := range timing.Ticks(ctx, time.Second) {
-				r.cfg.Origin.Cache().Advance(now)
-			}
-		})
+		tick = r.cfg.Origin.Cache().Advance
 	}
+	ticking.Go(func() {
+		for now := range timing.Ticks(ctx, time.Second) {
+			tick(now)
+		}
+	})
 	var calling sync.Mutex
 	connected := func(i int, c *Client) {
 		r.mu.Lock()

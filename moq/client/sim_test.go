@@ -59,6 +59,7 @@ func eachLine(t *testing.T, from lite.Version, f func(t *testing.T, r *simRelay,
 // simRelay serves one origin on a simulated network.
 type simRelay struct {
 	cost     lite.Optional // that it declares to new clients
+	extended bool          // it offers new clients the extensions of our relays
 	net      *simlink.Network
 	v        lite.Version
 	origin   *moq.Origin
@@ -96,7 +97,7 @@ func simulate(t *testing.T, v lite.Version, seed uint64, limits session.Limits) 
 func (r *simRelay) serve(ctx context.Context, t *testing.T, in *transport.Incoming, limits session.Limits) {
 	r.newest.Store(in)
 	s, err := session.Open(ctx, in.Conn, in.ALPN, protocol.Versions{Lite: []lite.Version{r.v}}, session.Config{
-		Server: true, Setup: lite.Setup{Hop: 7, Cost: r.cost}, Limits: limits, Counters: &r.counters,
+		Server: true, Setup: lite.Setup{Hop: 7, Cost: r.cost, Objects: r.extended}, Limits: limits, Counters: &r.counters,
 	})
 	if err != nil {
 		t.Error("handshake:", err)
