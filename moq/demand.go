@@ -96,7 +96,7 @@ func (t *Track) updateDemandLocked() {
 	if t.wanted.Subscribers == 0 {
 		t.wantedAt = t.cache.clock.Load()
 	}
-	t.wanted = d
+	t.wanted, t.askedPast = d, t.askedPast || d.asksPast()
 	t.feeds.demandChanged(d)
 }
 

@@ -56,17 +56,20 @@ type groupDate struct {
 
 // dateLocked sets when a group that is about to be inserted has begun at the earliest.
 func (t *Track) dateLocked(g *Group) {
-	switch now := t.cache.clock.Load(); {
-	case g.Sequence < t.reached:
-	case !t.b.sourced, t.wanted.Subscribers > 0 && now-t.wantedAt >= openingBurst.Milliseconds():
+	now, wanted := t.cache.clock.Load(), t.wanted.Subscribers > 0
+	switch {
+	case g.Sequence >= t.reached && (!t.b.sourced || wanted && now-t.wantedAt >= openingBurst.Milliseconds()):
 		t.advanceLocked(groupDate{g.Sequence, now})
-	case t.wanted.Subscribers > 0 && t.wanted.Start == (Start{NoEarlier: true}): // the source's newest is no older than one that we have seen
+	case g.Sequence+1 >= t.reached && wanted && !t.askedPast: // the source's newest is the last that we have seen, or a later one
 		t.advanceLocked(groupDate{g.Sequence, max(t.advanced, t.b.advances.get(t.key))})
 	}
 	if g.Sequence >= t.dated.from {
 		g.began = t.dated.at
 	}
 }
+
+// asksPast reports whether a source may answer the demand with more than its newest group.
+func (d Demand) asksPast() bool { return d.Subscribers > 0 && d.Start != Start{NoEarlier: true} }
 
 // advanceLocked keeps a date, unless the track has a later one.
 func (t *Track) advanceLocked(d groupDate) {

@@ -113,3 +113,58 @@ func TestReaderWaitsForTheDateOfACachedGroup(t *testing.T) {
 		}
 	}
 }
+
+// All readers leave a track after a private group and a public one. Its source dates nothing, and sends from its cache again.
+func TestGroupKeepsItsDateBetweenReaders(t *testing.T) {
+	opening := time.Date(2027, 1, 1, 12, 0, 0, 0, time.UTC)
+	for name, tc := range map[string]struct {
+		released     bool // the relay has closed the track meanwhile
+		pastAsked    bool // a reader with a ticket asks for the past, and leaves before it arrives
+		resent, want uint64
+	}{
+		"the public group on an idle track":    {resent: 2, want: 2},
+		"the public group on a reopened track": {released: true, resent: 2, want: 2},
+		"the private group on an idle track":   {resent: 1},
+		"the past that another has asked for":  {released: true, pastAsked: true, resent: 1},
+	} {
+		t.Run(name, func(t *testing.T) {
+			cache, source := NewCache(0), new(heldSource)
+			cache.Advance(opening.Add(-time.Hour))
+			b := NewBroadcast(cache, source)
+			subscribe := func(opts SubscribeOptions) *Subscription {
+				sub, err := b.Subscribe(TrackKey{Name: "chat"}, opts, nil)
+				if err != nil {
+					t.Fatal(err)
+				}
+				return sub
+			}
+			send := func(n uint64) {
+				if err := errors.Join(source.w.SetInfo(DefaultTrackInfo), source.w.WriteGroup(n, Frame{Payload: []byte("x")})); err != nil {
+					t.Fatal(err)
+				}
+			}
+			first := subscribe(SubscribeOptions{})
+			send(1)
+			cache.Advance(opening.Add(time.Second))
+			send(2)
+			first.Close()
+			source.w.Idle()
+			if tc.released {
+				source.w.Release()
+			}
+
+			if tc.pastAsked {
+				subscribe(SubscribeOptions{MaxAge: time.Minute, Start: Start{Kind: StartFresh}}).Close()
+			}
+			anonymous := subscribe(SubscribeOptions{Since: opening})
+			send(tc.resent)
+			var got uint64
+			if g, ok := anonymous.NextInTime(); ok {
+				got = g.Sequence()
+			}
+			if got != tc.want {
+				t.Errorf("an anonymous reader gets group %d, want %d (0 = none)", got, tc.want)
+			}
+		})
+	}
+}

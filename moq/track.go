@@ -44,6 +44,7 @@ type Track struct {
 	wantedAt  int64     // when the source was asked for the present subscribers, or answered, by Cache.clock
 	advanced  int64     // when it is last known to have begun a group, likewise; 0 = never
 	dated     groupDate // the same with that group, for as long as the source keeps its numbers
+	askedPast bool      // since the source was last idle, it may have been asked for more than its newest group
 	datagrams datagrams
 	changed   gate.Gate
 	fetched   map[uint64]*fetch
