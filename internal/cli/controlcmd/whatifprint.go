@@ -60,8 +60,10 @@ func (p prediction) print(to io.Writer) error {
 	case p.Currency == "":
 		say("\nCost: unknown, as the fleet file has no prices_per_gb")
 	case p.Partial():
-		say("\nCost: %s before, %s after", before.In(p.Currency+" a day"), after)
-		list("Without a price", p.unpriced())
+		say("\nCost: %s before, %s after", before.In(p.Currency+" a day"), after.In(p.Currency+" a day"))
+		list("Without a price before and after", p.unpriced(whatif.Change[bool]{Before: true, After: true}))
+		list("Without a price only before", p.unpriced(whatif.Change[bool]{Before: true}))
+		list("Without a price only after", p.unpriced(whatif.Change[bool]{After: true}))
 	default:
 		more := after.Amount - before.Amount
 		say("\nCost: %.2f %s a day before, %.2f after: %+.2f a day, %+.2f in 30 days", before.Amount, p.Currency, after.Amount, more, 30*more)
@@ -75,15 +77,18 @@ func (p prediction) print(to io.Writer) error {
 	return out.Flush()
 }
 
-// unpriced names the traffic that has no price.
-func (p prediction) unpriced() (names []string) {
+// unpriced names the traffic that lacks a price at just the given times.
+func (p prediction) unpriced(when whatif.Change[bool]) (names []string) {
+	matches := func(b whatif.Bill) bool {
+		return when == whatif.Change[bool]{Before: b.UnpricedMbps.Before > 0, After: b.UnpricedMbps.After > 0}
+	}
 	for _, r := range p.Regions {
-		if r.Partial() {
+		if matches(r.Bill) {
 			names = append(names, trafficName(r.ID, "", ""))
 		}
 	}
 	for _, l := range p.Links {
-		if l.Partial() {
+		if matches(l.Bill) {
 			names = append(names, trafficName("", l.Receiver, l.Sender))
 		}
 	}

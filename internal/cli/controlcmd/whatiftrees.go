@@ -36,10 +36,14 @@ func (c *whatIf) addTreesFlag() {
 }
 
 func treeLines(t whatif.CheapestTrees, currency string) []string {
+	share := "unknown, as some has no price"
+	if t.Share != nil {
+		share = fmt.Sprintf("%.1f %%", 100*math.Abs(*t.Share))
+	}
 	lines := []string{
 		fmt.Sprintf("Links between regions, in %s a day: %.2f without, %.2f with (budget: %s), %.2f at the cheapest, %.2f if all pull from home",
 			currency, t.PerDay.Off, t.PerDay.On, budgetLabel(t.BudgetMs), t.Cheapest, t.FromHome),
-		fmt.Sprintf("Share of the cost of all traffic: %.1f %%", 100*math.Abs(t.Share)),
+		"Share of the cost of all traffic: " + share,
 	}
 	lines = append(lines, curveLines(t.Curve, currency)...)
 	lines = append(lines, "Every stream is taken to get a tree. Protected streams get none, and save nothing")

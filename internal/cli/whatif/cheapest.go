@@ -22,8 +22,8 @@ type CheapestTrees struct {
 	PerDay   Effect  `json:"cost_per_day"`
 	Cheapest float64 `json:"cheapest_per_day"`  // without regard to delay and capacity
 	FromHome float64 `json:"from_home_per_day"` // if every region pulled every stream from home
-	// Share is the saving as a part of the cost of all priced traffic without the rule, that to viewers included.
-	Share float64      `json:"share_of_bill"`
+	// Share is the saving as a part of the cost of all traffic without the rule, that to viewers included; nil = some has no price.
+	Share *float64     `json:"share_of_bill,omitempty"`
 	Curve []CurvePoint `json:"curve,omitempty"`
 	// UnknownPairs counts the pairs of regions whose round trip is unknown. Under a budget, trees take no detour over them.
 	UnknownPairs int `json:"unknown_round_trips"`
@@ -67,8 +67,12 @@ func (o outcome) cheapestTrees(m *mesh, observe func(*fleet.File) outcome) Cheap
 	c.PerDay = effect(off.betweenRegions(anyRelay), on)
 	c.Cheapest = min(c.Cheapest, c.PerDay.Off, c.PerDay.On)
 	c.Saving = round(c.PerDay.Off - c.PerDay.On)
-	if bill := compare(off, off).PerDay.After; bill > 0 {
-		c.Share = round(c.Saving / bill)
+	switch bill := compare(off, off).Bill; {
+	case bill.Partial():
+	case bill.PerDay.After > 0:
+		c.Share = new(round(c.Saving / bill.PerDay.After))
+	default:
+		c.Share = new(0.0)
 	}
 	return c
 }

@@ -1,9 +1,11 @@
 package whatif
 
 import (
+	"encoding/json"
 	"fmt"
 	"math"
 	"math/rand/v2"
+	"strings"
 	"testing"
 	"time"
 
@@ -13,7 +15,7 @@ import (
 
 // Home sends for 0.10 and r1 for 0.01. Through r1, r2 is 8 ms late and r3 40 ms.
 const (
-	hubPrices     = `"prices_per_gb": {"currency": "USD", "viewers": 0.01, "between_regions": 0.1, "from": {"r1": {"between_regions": 0.01}}}`
+	hubPrices     = `"prices_per_gb": {"currency": "USD", "viewers": 0.01, "within_region": 0, "between_regions": 0.1, "from": {"r1": {"between_regions": 0.01}}}`
 	hubRoundTrips = `"round_trips_ms": {"r0": {"r1": 20, "r2": 20, "r3": 20}, "r1": {"r2": 16, "r3": 80}, "r2": {"r3": 90}}`
 )
 
@@ -45,12 +47,21 @@ func TestCurveOfCostAgainstBudget(t *testing.T) {
 	}
 }
 
+func TestNoShareOfAnIncompleteBill(t *testing.T) {
+	for _, missing := range []string{`"viewers": 0.01, `, `"within_region": 0, `} {
+		c := askAboutHub(t, strings.Replace(hubPrices, missing, "", 1)+","+hubRoundTrips+`, "cheapest_trees": true`).Rules.CheapestTrees
+		if doc, err := json.Marshal(c); err != nil || c.Saving != 43.2 || strings.Contains(string(doc), "share_of_bill") {
+			t.Errorf("without %s: %s, %v", missing, doc, err)
+		}
+	}
+}
+
 // With the key, the figure is what the routing tables choose, and the curve agrees with it.
 func TestTreesSaveWhatTheCurveSays(t *testing.T) {
 	for key, points := range map[string]int{`{"budget_ms": 45}`: 9, "true": 8} {
 		a := askAboutHub(t, hubPrices+","+hubRoundTrips+`, "cheapest_trees": `+key)
 		c := a.Rules.CheapestTrees
-		if !c.Enabled || c.PerDay != (Effect{108, 64.8}) || c.Saving != 43.2 || c.Share != 0.2 || a.PerDay.After != 172.8 || len(c.Curve) != points || c.Curve[4].PerDay != 64.8 {
+		if !c.Enabled || c.PerDay != (Effect{108, 64.8}) || c.Saving != 43.2 || *c.Share != 0.2 || a.PerDay.After != 172.8 || len(c.Curve) != points || c.Curve[4].PerDay != 64.8 {
 			t.Errorf("%s: %+v", key, c)
 		}
 	}

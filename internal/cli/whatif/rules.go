@@ -1,6 +1,9 @@
 package whatif
 
-import "math"
+import (
+	"encoding/json"
+	"math"
+)
 
 // Rules is what each rule of steering does to the fleet after the change. Each is compared alone, so savings do not add up.
 type Rules struct {
@@ -8,6 +11,30 @@ type Rules struct {
 	Prices        Prices        `json:"prices"`
 	NearOrigins   NearOrigins   `json:"near_origins"`
 	CheapestTrees CheapestTrees `json:"cheapest_trees"`
+}
+
+// MarshalJSON leaves out the figures of a rule that is skipped, since their zeros would read as results.
+func (r Rules) MarshalJSON() ([]byte, error) {
+	type skipped struct {
+		Enabled  bool   `json:"enabled"`
+		Skipped  string `json:"skipped"`
+		Reported *int   `json:"reported_copies,omitempty"` // a measurement, which holds without the estimate
+	}
+	unlessSkipped := func(figures any, rule Rule, reported *int) any {
+		if rule.Skipped != "" {
+			return skipped{rule.Enabled, rule.Skipped, reported}
+		}
+		return figures
+	}
+	return json.Marshal(struct {
+		Affinity      any `json:"affinity"`
+		Prices        any `json:"prices"`
+		NearOrigins   any `json:"near_origins"`
+		CheapestTrees any `json:"cheapest_trees"`
+	}{
+		unlessSkipped(r.Affinity, r.Affinity.Rule, r.Affinity.Reported), unlessSkipped(r.Prices, r.Prices.Rule, nil),
+		unlessSkipped(r.NearOrigins, r.NearOrigins.Rule, nil), unlessSkipped(r.CheapestTrees, r.CheapestTrees.Rule, nil),
+	})
 }
 
 // Rule is what all rules have.
