@@ -135,6 +135,11 @@ func (a *Authorizer) tokenGrant(ctx context.Context, now time.Time, tok, path st
 	if err != nil {
 		return Grant{}, err
 	}
+	// A closed token is refused as such at every path, also at one that it does not cover.
+	credential := rights.Credential{Account: scope, ID: claims.ID, Holder: claims.Subject, KeyID: kid, Issued: claims.IssuedAt}
+	if scope != "" && credential.Closed(a.cfg.ScopeFile()) {
+		return Grant{}, refuse(string(token.Closed), "jti %q is closed with the earlier tokens of its stream", claims.ID)
+	}
 	if scope != "" && tokenid.IsClip(claims.ID) && !a.cfg.BesideRelay { // a relay could not hold it to the account's quota
 		return Grant{}, refuse(CodePath, "the token of a clip is only for the addresses that came with it")
 	}
@@ -153,9 +158,6 @@ func (a *Authorizer) tokenGrant(ctx context.Context, now time.Time, tok, path st
 	g.TokenID, g.Holder, g.Scope = claims.ID, claims.Subject, scope
 	if scope != "" {
 		g.KeyID, g.Issued, g.From = kid, claims.IssuedAt, rights.SpanStart(claims)
-	}
-	if scope != "" && g.ClosedBy(a.cfg.ScopeFile()) {
-		return Grant{}, refuse(string(token.Closed), "jti %q is closed with the earlier tokens of its stream", claims.ID)
 	}
 	if stream := rights.Stream(claims.Scope); scope != "" && stream != "" && !g.Peer {
 		g.Stream, g.ScopeFile = stream, a.cfg.ScopeFile

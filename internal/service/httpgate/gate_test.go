@@ -15,6 +15,8 @@ import (
 	"testing"
 	"time"
 
+	"github.com/moqmesh/moqmesh/internal/controlapi/tokenid"
+	"github.com/moqmesh/moqmesh/internal/replay/position"
 	"github.com/moqmesh/moqmesh/internal/test/testproc"
 	"github.com/moqmesh/moqmesh/relay/auth"
 	"github.com/moqmesh/moqmesh/relay/sessionlog"
@@ -137,6 +139,27 @@ func TestRevoked(t *testing.T) {
 }
 
 // TestMetering: the responses to one token are one record, with the bytes of their bodies.
+// The token of a clip covers only its own range, so services that fail to read it as a clip's go on to ask about other paths.
+func TestClipClosedWithEarlierTokensIsRefusedAsClosed(t *testing.T) {
+	const stream = "st_0123456789abcdef"
+	f, issued := start(t), time.Now().Add(-time.Minute)
+	f.accounts(2, map[string]token.Account{"tn_x": {Streams: map[string]token.Stream{stream: {ClosedUntil: issued.Unix()}}}})
+	f.await(2)
+	for _, segment := range []string{"r.hang", position.Range{To: position.Position{Set: true, Offset: time.Second}}.Segment("r"), position.Range{}.TimelineSegment("show")} {
+		scope := token.Scope{Root: "tn_x", Subscribe: must(token.ParsePatterns([]string{"cam/.rewind/" + segment}))}
+		jwt := must(f.key.Sign(token.Claims{Scope: scope, ID: tokenid.New(stream, tokenid.ForClip("a")), Subject: "clip", IssuedAt: issued, Expires: issued.Add(time.Hour)}))
+		for _, run := range []string{"r", ""} {
+			_, atArchive := f.Recordings(t.Context(), jwt, "tn_x/cam", run)
+			_, atHLS := f.Rewind(t.Context(), jwt, "tn_x/cam", run)
+			for _, err := range []error{atArchive, atHLS} {
+				if no, ok := errors.AsType[*auth.Refusal](err); !ok || no.Code != string(token.Closed) {
+					t.Errorf("%s, run %q: %v", segment, run, err)
+				}
+			}
+		}
+	}
+}
+
 func TestMetering(t *testing.T) {
 	f := start(t)
 	grant := must(f.Watch(t.Context(), f.sign("a", time.Hour, "**"), "tn_x/cam"))
