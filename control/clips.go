@@ -51,27 +51,7 @@ func (s recordingAPI) clip(ctx context.Context, in *clipRequest) (*oneClip, erro
 	about(ctx, "recordings", in.ID)
 	source := clipSource{id: in.ID, scope: scope, stream: r.Stream, broadcast: r.Broadcast, run: r.Run, archives: archives, growing: r.Live, end: atDate(now())}
 	source.length, source.last = now().Sub(r.First), r.Last
-	if !r.Live {
-		source.length, err = s.store.Inventory().RunLength(ctx, in.ID)
-		if err != nil {
-			return nil, err
-		}
-		source.beyond = beyondRun(source.length, r.Last.Sub(r.First))
-	}
 	return s.issueClip(ctx, source, in.Body)
-}
-
-// maxBacklog is how much media from before its start an archive takes from a relay's cache, at most.
-const maxBacklog = 2 * time.Minute
-
-// beyondRun returns an offset from which a finished run has no media; 0 = none is known. arrivedIn is the time from its first frame
-// to its last. That counts as well, since length lacks any time for which a run that has since been deleted was on the air instead.
-func beyondRun(length, arrivedIn time.Duration) time.Duration {
-	const lastFrame = time.Second // length ends where that begins
-	if length <= 0 {
-		return 0
-	}
-	return max(length, arrivedIn+min(length, maxBacklog)) + lastFrame
 }
 
 // clipSource is what a clip is cut from: a run or a timeline.
@@ -82,13 +62,12 @@ type clipSource struct {
 	run                      string
 	archives                 []string
 	growing                  bool
-	length                   time.Duration     // 0 for a finished run whose length is unknown
-	beyond                   time.Duration     // of a finished run: see beyondRun
+	length                   time.Duration     // of a timeline, or of a run that is growing
 	last                     time.Time         // when its last frame arrived
 	end                      position.Position // of a source that is growing: a date, or an offset from its start
 }
 
-// checkStart refuses a clip that would begin after the end of a finished source.
+// checkStart refuses a clip that would begin after the end of a finished source. Only its archive knows the length of a run.
 func (c clipSource) checkStart(from position.Position) error {
 	var end string
 	switch {
@@ -96,7 +75,7 @@ func (c clipSource) checkStart(from position.Position) error {
 		return nil
 	case !from.Date.IsZero() && from.Date.After(c.last):
 		end = c.last.UTC().Format(time.RFC3339)
-	case c.timeline != "" && from.Offset > 0 && from.Offset >= c.length, c.beyond > 0 && from.Offset >= c.beyond:
+	case c.timeline != "" && from.Offset > 0 && from.Offset >= c.length:
 		end = c.length.String()
 	default:
 		return nil

@@ -121,52 +121,6 @@ func TestClipBeyondTheEndIsRefused(t *testing.T) {
 	}
 }
 
-func TestClipBeyondTheEndOfARunIsRefused(t *testing.T) {
-	i := start(t, settings(t))
-	scope, key := i.account()
-	i.stream(key, `{"namespace":"cam"}`)
-	i.reportArchiveAddress()
-	type parts = []apitypes.TimelinePart
-	cases := []struct {
-		run             string
-		arrivedIn       time.Duration
-		parts           parts
-		allowed, beyond string // beyond is "" if the length of the run is unknown
-	}{
-		{"short", 3900 * time.Millisecond, parts{{Name: "a", DurationMs: 3900, Open: true}}, "3.8", "10"},
-		{"long", time.Hour, parts{{Name: "b", DurationMs: 3_600_000}}, "59m59s", "1h3m"},
-		{"sent-at-once", time.Second, parts{{Name: "c", DurationMs: 600_000}}, "9m59s", "10m1s"},
-		{"uploaded-late", time.Second, parts{{Name: "d", DurationMs: 30_000, LeftOutMs: 60_000}}, "89", "93"},
-		{"standby-deleted", 10 * time.Minute, parts{{Name: "e", DurationMs: 60_000}}, "10m5s", "12m"},
-		{"trimmed", time.Minute, parts{{Name: "f", PositionMs: 3_600_000, DurationMs: 60_000}}, "1h30s", ""},
-		{"before-a-restart", time.Minute, parts{{Name: "g", DurationMs: 60_000}}, "59", "3m"},
-		{"after-a-restart", time.Minute, parts{{Name: "g", PositionMs: 60_000, DurationMs: 60_000}}, "1h", ""},
-		{"interrupted", time.Minute, parts{{Name: "h", DurationMs: 40_000}}, "1h", ""},
-		{"interrupting", time.Minute, parts{{Name: "h", PositionMs: 20_000, DurationMs: 20_000}}, "1h", ""},
-		{"two-shows", time.Minute, parts{{Name: "i", DurationMs: 10_000}, {Name: "j", DurationMs: 10_000}}, "1h", ""},
-		{"never-on-the-air", time.Minute, parts{{Name: "k"}}, "1h", ""},
-		{"in-no-timeline", time.Minute, parts{}, "1h", ""},
-		{"of-an-old-archive", time.Minute, nil, "1h", ""},
-	}
-	report, first := apitypes.ArchiveReport{Epoch: "x", Now: now()}, now().Add(-2*time.Hour)
-	for _, c := range cases {
-		summary := apitypes.RunSummary{ID: "rc_" + c.run, Broadcast: scope + "/cam", Run: c.run, First: first, Last: first.Add(c.arrivedIn), Bytes: 100}
-		report.Runs = append(report.Runs, apitypes.ReportedRun{RunSummary: summary, Started: now(), Timelines: c.parts})
-	}
-	body, _ := json.Marshal(report)
-	i.call("POST", "/v1/archives/one/report", testMeter, string(body)).want(200)
-	for _, c := range cases {
-		for from, want := range map[string]int{c.allowed: 200, c.beyond: 400} {
-			if got := i.call("POST", "/v1/recordings/rc_"+c.run+"/clip", key, `{"from":"`+from+`"}`); from != "" && got.status != want {
-				t.Errorf("%s from %s: %d %s, want %d", c.run, from, got.status, got.body, want)
-			}
-		}
-	}
-	if got := i.call("POST", "/v1/recordings/rc_short/clip", key, `{"from":"1m"}`).body; !strings.Contains(got, "want a position before 3.9s") {
-		t.Errorf("the refusal lacks the length: %s", got)
-	}
-}
-
 func TestMediaThatNoTimelineHasIsOffered(t *testing.T) {
 	i := start(t, settings(t))
 	scope, key := i.account()

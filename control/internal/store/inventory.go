@@ -4,7 +4,6 @@ import (
 	"context"
 	"database/sql"
 	"fmt"
-	"slices"
 	"strconv"
 	"strings"
 	"time"
@@ -62,26 +61,6 @@ func (s Inventory) Locate(ctx context.Context, id string) (r apitypes.ListedReco
 		err = ErrNotFound
 	}
 	return r, archives, explain("find recording", err)
-}
-
-// RunLength returns the length of a recording's media, by the archive that has most; 0 = it is unknown. Archives report only the
-// parts of a run in timelines. Those give its length if it has one part, which begins its timeline and which no other interrupts.
-// Otherwise the run can have media of unknown length that was never on the air, or that retention has removed.
-func (s Inventory) RunLength(ctx context.Context, id string) (time.Duration, error) {
-	lengths, err := list(ctx, s.db.read, func(scan func(...any) error) (ms int64, err error) {
-		err = scan(&ms)
-		return ms, err
-	}, `SELECT CASE WHEN p.name <> '' AND p.position_ms = 0 AND p.duration_ms > 0
-			AND NOT EXISTS (SELECT 1 FROM timeline_parts AS o WHERE o.recording = p.recording AND o.archive = p.archive AND o.name <> p.name)
-			AND NOT EXISTS (SELECT 1 FROM timeline_parts AS o WHERE o.name = p.name AND o.archive = p.archive AND o.timeline = p.timeline
-				AND o.recording <> p.recording AND o.position_ms < p.duration_ms)
-			THEN p.duration_ms + p.left_out_ms ELSE 0 END
-		FROM recordings LEFT JOIN timeline_parts AS p ON p.recording = recordings.id AND p.archive = recordings.archive
-		WHERE recordings.id = $1 AND `+notStale, id)
-	if err != nil || len(lengths) == 0 || slices.Min(lengths) == 0 {
-		return 0, explain("read the length of a recording", err)
-	}
-	return time.Duration(slices.Max(lengths)) * time.Millisecond, nil
 }
 
 // Recorded says which of some streams have a live run at an archive that still reports, and is not known to have stopped.

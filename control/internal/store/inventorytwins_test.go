@@ -4,7 +4,6 @@ import (
 	"errors"
 	"slices"
 	"testing"
-	"time"
 
 	"github.com/moqmesh/moqmesh/control/internal/ledger"
 	"github.com/moqmesh/moqmesh/internal/controlapi/apitypes"
@@ -44,11 +43,6 @@ func (s theatre) loseFirstTwin() (a, b apitypes.ReportedRun, last apitypes.Archi
 	s.expectStored("rc_a", "rc_b")
 	if run, archives, err := s.Inventory().Locate(s.t.Context(), "rc_a"); err != nil || run.Live || !slices.Equal(archives, []string{"two"}) {
 		s.t.Errorf("the run that was cut off is %+v at %v, %v", run, archives, err)
-	}
-	for id, want := range map[string]time.Duration{"rc_a": 10 * time.Minute, "rc_b": 0} {
-		if length, err := s.Inventory().RunLength(s.t.Context(), id); err != nil || length != want {
-			s.t.Errorf("the length of %s is %v, want %v: %v", id, length, want, err)
-		}
 	}
 	return a, b, last
 }
