@@ -36,3 +36,25 @@ func TestMeasuredCostLeavesAFullLink(t *testing.T) {
 		})
 	}
 }
+
+// A link that is far too narrow becomes suspect before its tryout is over, and healthy again as soon as it is idle.
+func TestNarrowLinkIsTriedOnceInAMinute(t *testing.T) {
+	inBubble(t, func(t *testing.T) {
+		m := simmesh.New(t, latency, "b-a", "d-b", "c-a", "d-c:30")
+		m.PublishAs("a", cam, simmesh.Publishing{Rate: 500_000})
+		got := m.Subscribe("d", cam)
+		time.Sleep(3 * time.Second)
+		m.Link("d-b").Narrow(150_000)
+		tries, last := 0, got.Via()
+		for range 120 {
+			time.Sleep(time.Second / 2)
+			if last != "b" && got.Via() == "b" {
+				tries++
+			}
+			last = got.Via()
+		}
+		if tries != 1 {
+			t.Errorf("the narrow link was tried %d times, want once", tries)
+		}
+	})
+}

@@ -59,11 +59,13 @@ type flow struct {
 	flowed   bool          // they have
 	stall    time.Duration // the longest gap that has ended within gapWindow, or the last one
 	stallEnd time.Time
-	began    time.Time // when the flow got its readers
-	tried    time.Time // when another route was last tried because the flow had stopped
-	switched time.Time // when the flow last changed its route
-	hindered bool      // it has left a route that was suspect, slow, full or late
-	forgive  bool      // its lag so far does not count
+	began    time.Time  // when the flow got its readers
+	tried    time.Time  // when another route was last tried because the flow had stopped
+	switched time.Time  // when the flow last changed its route
+	hindered bool       // it has left a route that was suspect, slow, full or late
+	trying   route.Peer // to which it last changed, if that needed a tryout; otherwise 0
+	failed   route.Peer // whose link has become suspect during its tryout; 0 = none has, or the table knows
+	forgive  bool       // its lag so far does not count
 	bitrate  bitrate
 	pending  *Switch // whose gap is not over yet
 }
@@ -312,6 +314,10 @@ func (o *Origin) tryOtherRouteLocked(s sample, now time.Time) []route.Change {
 // estimateLocked decides what leaves.
 func (o *Origin) judgeLocked(s sample, now time.Time) []route.Change {
 	f := s.f
+	if failed := f.failed; failed != 0 {
+		f.failed = 0
+		return o.table.FailedTryout(now, failed, s.path)
+	}
 	if len(f.over) == 0 || f.forgive || o.monitor.trusting {
 		return nil
 	}

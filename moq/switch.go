@@ -55,13 +55,20 @@ func (o *Origin) followRouteLocked(path string, to route.Choice, switched bool) 
 		return
 	}
 	if switched {
-		f.switched, f.forgive, f.bitrate.whole = o.now, true, false
 		cause := o.table.Cause(path)
+		if cause == route.CauseSuspect && o.now.Sub(f.switched) < tryoutTime {
+			f.failed = f.trying
+		}
+		f.switched, f.forgive, f.bitrate.whole = o.now, true, false
 		if len(f.hops) == 0 || f.hops[0] != to.Publisher() {
 			f.late = time.Time{}
 		}
 		// If a relay upstream notices the trouble first, its route only disappears or gets dearer.
 		f.hindered = f.hindered || f.isLate(o.now) || cause == route.CauseSuspect || cause == route.CauseSlow || cause == route.CauseFull
+		f.trying = 0
+		if o.isWaryLocked(path) {
+			f.trying = to.Peer
+		}
 		f.ask(o.now)
 		if f.pending == nil && (!f.idle || o.now.Sub(f.unused) < gapLongest) {
 			f.pending = &Switch{Path: path, At: o.now, Cause: cause, From: f.hops, Gap: f.stall}

@@ -74,6 +74,22 @@ func (t *Table) TooSlow(now time.Time, name string) []Change {
 	return t.review(nil, e, at, true)
 }
 
+// FailedTryout reports that a peer's link became suspect as soon as it carried a name again, which has since left it. A link
+// recovers once it is idle, so its route is avoided like one that is too slow.
+func (t *Table) FailedTryout(now time.Time, p Peer, name string) []Change {
+	e := t.names[name]
+	if e == nil {
+		return nil
+	}
+	r := e.from(p)
+	if r == nil || r == e.current() || e.avoided(r, tooSlow) {
+		return nil
+	}
+	at := t.epoch.at(now)
+	e.avoid(r.neighbour(), tooSlow, at)
+	return t.review(nil, e, at, true)
+}
+
 // Answered undoes Unanswered.
 func (t *Table) Answered(now time.Time, p Peer, name string) []Change {
 	at := t.epoch.at(now)
