@@ -160,8 +160,8 @@ func TestAlertsOutlastALongOutage(t *testing.T) {
 		time.Sleep(time.Hour)
 		deposed.Store(true)
 		time.Sleep(time.Hour)
+		mended.Store(true) // first, or an attempt between the two would fail, and the next come five minutes later
 		deposed.Store(false)
-		mended.Store(true)
 		time.Sleep(time.Minute)
 		if got := c.Counts(); got.Sent != 2 || got.Dropped != 0 {
 			t.Errorf("counts %+v, want both sent", got)
