@@ -82,18 +82,9 @@ func (v *rewinding) count() int {
 func (v *rewinding) expect(t *testing.T, m *simmesh.Mesh, r *testreplay.Recording, from, to uint64) {
 	t.Helper()
 	m.Until(15*time.Minute, v.ended)
-	if want := recorded(r, from, to); v.err != nil || !slices.Equal(slices.Sorted(slices.Values(v.groups)), want) {
+	if want := r.Groups(from, to); v.err != nil || !slices.Equal(slices.Sorted(slices.Values(v.groups)), want) {
 		t.Fatalf("got %v and the error %v, want %v", v.groups, v.err, want)
 	}
-}
-
-func recorded(r *testreplay.Recording, from, to uint64) (list []uint64) {
-	for n := from; n <= to; n++ {
-		if r.Lost == nil || !r.Lost(n) {
-			list = append(list, n)
-		}
-	}
-	return list
 }
 
 func inBothProtocols(t *testing.T, f func(t *testing.T, m *simmesh.Mesh)) {
@@ -165,7 +156,7 @@ func TestRewindToAnExpiredPosition(t *testing.T) {
 		v := rewindAt(t, m, "b", r, 1)
 		took := m.Until(time.Minute, func() bool { return v.count() > 0 })
 		v.expect(t, m, r, 999_980, 1_000_000)
-		if c := r.Counts(); c.Misses > 120 || took > 3*time.Second {
+		if c := r.Counts(); c.Misses > 1 || took > 2*time.Second {
 			t.Errorf("%+v after %v", c, took)
 		}
 	})
@@ -257,7 +248,7 @@ func TestClientReadsAReplay(t *testing.T) {
 				origin.Cache().Advance(time.Now()) // drops the group that is being read, and those fetched ahead
 			}
 		}
-		if want := recorded(r, 0, 199); !slices.Equal(got, want) {
+		if want := r.Groups(0, 199); !slices.Equal(got, want) {
 			t.Errorf("got %v, want %v", got, want)
 		}
 	})

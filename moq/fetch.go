@@ -1,6 +1,10 @@
 package moq
 
-import "context"
+import (
+	"context"
+
+	"github.com/moqmesh/moqmesh/internal/replay"
+)
 
 // fetch is a group that is being fetched, or was fetched recently.
 type fetch struct {
@@ -111,6 +115,9 @@ func (t *Track) startFetch(sequence, frame uint64) (_ *Fetched, g *Group) {
 	g = &Group{Sequence: sequence, track: t, first: int(min(frame, MaxFrames)), backfill: true}
 	live, latest := t.findLocked(sequence), t.largestObjectLocked().group <= sequence
 	f := &fetch{g: g, readers: 1, growing: t.properties != nil && latest && (live == nil || !live.finished)}
+	if _, isListing := replay.ListedTrack(t.key.Name); isListing && t.IsReplay() {
+		f.growing = true // a recording gains and loses groups, so only those who ask at the same time share the answer
+	}
 	r, _ := newGroupReaderLocked(g, g.first)
 	if t.err != nil || !t.b.sourced {
 		g.endLocked(ErrNotFound)

@@ -91,6 +91,9 @@ func newUnfedTrack(key TrackKey, b *Broadcast) *Track {
 // Key identifies the track in its broadcast.
 func (t *Track) Key() TrackKey { return t.key }
 
+// Broadcast returns the broadcast that has the track.
+func (t *Track) Broadcast() *Broadcast { return t.b }
+
 // IsReplay is [Broadcast.IsReplay] of its broadcast.
 func (t *Track) IsReplay() bool { return t.b.IsReplay() }
 

@@ -34,17 +34,15 @@ func readReplay(ctx context.Context, b *moq.Broadcast, key moq.TrackKey, opts mo
 		if opts.End.Set {
 			last = min(last, opts.End.V)
 		}
-		due := cursor.Position()
 		f, err := cursor.Next(ctx, last)
 		if err != nil {
 			return err
 		}
-		if f == nil {
-			how.report(Gap{First: due, Last: last, Reason: GapMissing})
-			continue
+		if first, last, ok := cursor.Missed(); ok {
+			how.report(Gap{First: first, Last: last, Reason: GapMissing})
 		}
-		if f.Sequence() > due {
-			how.report(Gap{First: due, Last: f.Sequence() - 1, Reason: GapMissing})
+		if f == nil {
+			continue
 		}
 		next := Frame{Timescale: info.Timescale, Group: f.Sequence()}
 		if err := readFetched(ctx, feed.Track(), f, next, opts, how, frame); err != nil {

@@ -73,6 +73,8 @@ func (s *source) find(key moq.TrackKey) (feed, moq.TrackInfo) {
 		return s.feedSpans(&page), generated
 	case isTimeline && !isAAC(described) && s.run.Track(described) != nil:
 		return (&groupList{source: s, track: s.run.Track(described)}).feed, generated
+	case s.listedTrack(key.Name) != nil:
+		return feedNothing, generated
 	case s.run.Track(key.Name) != nil:
 		t := s.run.Track(key.Name)
 		return func(ctx context.Context, w *moq.TrackWriter) error { return s.feedNewest(ctx, t, w) }, t.Info
@@ -162,12 +164,18 @@ func (s *source) serve(w *moq.TrackWriter, f feed) {
 
 // Fetch implements [moq.Source].
 func (s *source) Fetch(key moq.TrackKey, g *moq.GroupWriter, frame uint64, _ uint8) (cancel func()) {
-	s.Fetches.Add(1)
-	t := s.run.Track(key.Name)
+	t, listed := s.run.Track(key.Name), s.listedTrack(key.Name)
+	if listed == nil {
+		s.Fetches.Add(1)
+	}
 	ctx, cancel := context.WithCancel(s.ctx)
-	started := t != nil && key.Suffix == "" && s.spawn(func() {
+	started := (t != nil || listed != nil) && key.Suffix == "" && s.spawn(func() {
 		defer cancel()
-		s.copyGroup(ctx, t, g, int(min(frame, moq.MaxFrames)))
+		if listed != nil {
+			s.writeListing(ctx, listed, g)
+		} else {
+			s.copyGroup(ctx, t, g, int(min(frame, moq.MaxFrames)))
+		}
 	})
 	if !started {
 		g.Abort(moq.ErrNotFound)

@@ -79,6 +79,13 @@ func TestWhatAStandbySentIsOnlyTheOwners(t *testing.T) {
 				}
 			}
 		}
+		for name, want := range map[string][2]uint64{"data": {18, 25}, aacTrack: {18, 21}, "bids": {17, 21}, "by the calendar": {21, 24}} {
+			for _, around := range []uint64{0, 20, 100} {
+				if got := r.listed(replay.Path("cam", "b"), name, around); got[0] != want[0] || got[len(got)-1] != want[1] {
+					t.Errorf("the listing of %s around %d has %v, want %d to %d", name, around, got, want[0], want[1])
+				}
+			}
+		}
 		if status := r.call("GET", "/clip/cam?run=b&off_air=1").Code; status != http.StatusForbidden {
 			t.Errorf("anybody who asks for what was not on the air gets %d", status)
 		}

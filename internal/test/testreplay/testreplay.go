@@ -5,6 +5,7 @@ import (
 	"bytes"
 	"context"
 	"fmt"
+	"slices"
 	"sync"
 	"testing"
 	"time"
@@ -19,6 +20,11 @@ var Path = replay.Path("cam", "run")
 // Key is its track.
 var Key = moq.TrackKey{Name: "v"}
 
+var listingKey = moq.TrackKey{Name: replay.ListingTrack(Key.Name)}
+
+// listed is how many groups a listing has in each direction.
+const listed = 40
+
 // Frames is the number of frames in a group.
 const Frames = 2
 
@@ -29,6 +35,11 @@ type Recording struct {
 	Size   int                        // least size of a frame
 	Lost   func(sequence uint64) bool // which groups it lacks; nil = none
 	Ended  bool                       // the track ends after Newest
+
+	// Numbers, if not nil, are the only ones that the publisher has used, in ascending order and up to Newest. Do not call Grow.
+	Numbers []uint64
+	// Unlisted: it has no track with listings.
+	Unlisted bool
 
 	mu      sync.Mutex // guards Newest, Ended and what follows
 	feeds   []*moq.TrackWriter
@@ -43,7 +54,11 @@ func (r *Recording) Publish(o *moq.Origin) { o.Publish(Path, moq.NewBroadcast(o.
 // Frame returns a frame of a group.
 func (r *Recording) Frame(sequence uint64, index int) moq.Frame {
 	payload := fmt.Appendf(nil, "(%d.%d)", sequence, index)
-	at := time.Duration(sequence)*r.Every + time.Duration(index)*r.Every/Frames
+	place := sequence
+	if i, ok := slices.BinarySearch(r.Numbers, sequence); ok {
+		place = uint64(i)
+	}
+	at := time.Duration(place)*r.Every + time.Duration(index)*r.Every/Frames
 	return moq.Frame{Timestamp: uint64(at.Milliseconds()), Payload: append(payload, make([]byte, max(0, r.Size-len(payload)))...)}
 }
 
@@ -62,6 +77,10 @@ func (r *Recording) Check(ctx context.Context, g *moq.GroupReader) error {
 
 // Open starts a feed at the newest group.
 func (r *Recording) Open(w *moq.TrackWriter) {
+	if w.Key() == listingKey && !r.Unlisted {
+		_ = w.SetInfo(moq.TrackInfo{Timescale: 1000}) // it is always the same
+		return
+	}
 	if w.Key() != Key {
 		w.Abort(moq.ErrNotFound)
 		return
@@ -118,12 +137,48 @@ func (r *Recording) End() uint64 {
 	return r.Newest
 }
 
-// Fetch writes a recorded group.
-func (r *Recording) Fetch(_ moq.TrackKey, g *moq.GroupWriter, frame uint64, _ uint8) (cancel func()) {
+// Groups returns the recorded groups from one to another.
+func (r *Recording) Groups(from, to uint64) (list []uint64) {
+	list = slices.Clone(r.Numbers)
+	for n := from; r.Numbers == nil && n <= to; n++ {
+		if !r.lost(n) {
+			list = append(list, n)
+		}
+	}
+	return slices.DeleteFunc(list, func(n uint64) bool { return n < from || n > to || r.lost(n) })
+}
+
+func (r *Recording) lost(sequence uint64) bool { return r.Lost != nil && r.Lost(sequence) }
+
+func (r *Recording) listingLocked(around uint64) replay.Listing {
+	groups, first, last := r.Groups(0, r.Newest), uint64(0), uint64(replay.LastGroup)
+	i, _ := slices.BinarySearch(groups, around)
+	if len(groups) > i+listed {
+		groups, last = groups[:i+listed], groups[i+listed-1]
+	}
+	if i > listed {
+		groups, first = groups[i-listed:], groups[i-listed]
+	}
+	return replay.NewListing(first, last, groups, func(first, last uint64) replay.Presence {
+		if i, _ := slices.BinarySearch(r.Numbers, first); r.Numbers == nil || r.Numbers[i] <= last {
+			return replay.Missing
+		}
+		return replay.Unused
+	})
+}
+
+// Fetch writes a recorded group, or a listing.
+func (r *Recording) Fetch(key moq.TrackKey, g *moq.GroupWriter, frame uint64, _ uint8) (cancel func()) {
 	r.mu.Lock()
 	defer r.mu.Unlock()
 	sequence := g.Sequence()
-	if sequence > r.Newest || r.Lost != nil && r.Lost(sequence) {
+	if key == listingKey && !r.Unlisted {
+		_ = g.WriteFrame(moq.Frame{Payload: r.listingLocked(sequence).Append(nil)}) // the fetch may have been cancelled
+		_ = g.Close()
+		return func() {}
+	}
+	_, used := slices.BinarySearch(r.Numbers, sequence)
+	if key != Key || sequence > r.Newest || r.lost(sequence) || r.Numbers != nil && !used {
 		r.misses++
 		g.Abort(moq.ErrNotFound)
 		return func() {}

@@ -82,6 +82,18 @@ func TestFetchOfAReplayBackwardOrInPart(t *testing.T) {
 	})
 }
 
+func TestFetchOfAReplayWithHoles(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		r := &testreplay.Recording{Numbers: []uint64{3, 1000, 1001, 5000, 9000}, Newest: 9000, Every: time.Second}
+		c, _ := speak(t, moqt.Draft14, coldEdge(t, r), moqt.Setup{})
+		c.fetchReplay(between(0, 8000), moqt.Ascending)
+		c.fetchReplay(between(2, 8000), moqt.Descending)
+		if got, want := c.content(), []string{past(3, 1000, 1001, 5000), past(5000, 1001, 1000, 3)}; !slices.Equal(got, want) {
+			t.Errorf("got %q, want %q", got, want)
+		}
+	})
+}
+
 // A subscription to a range starts within a group, and ends after the range.
 func TestRewindToARange(t *testing.T) {
 	eachDraft(t, func(t *testing.T, v moqt.Version) {

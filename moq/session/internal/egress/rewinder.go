@@ -215,7 +215,7 @@ func (r *rewinder) fetch(ctx context.Context) error {
 		return err
 	}
 	if timestamp, ok := rewind.FirstTimestamp(r.pending); ok {
-		r.due = r.pacer.Next(time.Now(), timestamp, info.Timescale)
+		r.due = r.pacer.Next(time.Now(), timestamp, info)
 	}
 	return nil
 }
