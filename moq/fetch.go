@@ -119,7 +119,7 @@ func (t *Track) startFetch(sequence, frame uint64) (_ *Fetched, g *Group) {
 		f.growing = true // a recording gains and loses groups, so only those who ask at the same time share the answer
 	}
 	r, _ := newGroupReaderLocked(g, g.first)
-	if t.err != nil || !t.b.sourced {
+	if _, unused := t.UnusedAt(sequence); unused || t.err != nil || !t.b.sourced {
 		g.endLocked(ErrNotFound)
 		return &Fetched{GroupReader: r, t: t, f: f}, nil
 	}

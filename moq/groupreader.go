@@ -126,6 +126,8 @@ type Part struct {
 	Object *Object
 	// Skipped is set by a sender for its encoder: how many ids its stream leaves out before this one.
 	Skipped uint64
+	// UnusedBelow is set likewise, with the first frame of a group: how many numbers directly below the group are unused.
+	UnusedBelow uint64
 }
 
 // ID returns the id of the object that a part starts. That of a plain frame is its index.

@@ -140,6 +140,7 @@ func (t *Track) restartLocked(f *feed) {
 	t.dropGroupsLocked(ErrUnroutable)
 	t.datagrams.forget()
 	t.omissions = nil
+	t.forgetUnusedLocked()
 	t.start, t.reported, t.reached, t.dated = origins{}, largestObject{}, 0, groupDate{}
 	t.ended, t.endMarked, t.unread = false, false, true
 	if f.info != nil {

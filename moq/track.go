@@ -19,7 +19,8 @@ type Track struct {
 	cache *Cache
 
 	published atomic.Pointer[trackSnapshot]
-	extended  atomic.Bool // see Extended
+	extended  atomic.Bool               // see Extended
+	unused    atomic.Pointer[unusedSet] // nil until numbers are declared unused; it is replaced under mu
 
 	mu        sync.Mutex
 	info      *TrackInfo // nil until known

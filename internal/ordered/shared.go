@@ -72,6 +72,7 @@ func (s *Shared) watch(ctx context.Context, sub *moq.Subscription) bool {
 		if slot := s.overtaken.Arrive(now, g.Sequence()); slot != nil {
 			s.overtaken.Remove(slot)
 		}
+		declareUnused(s.overtaken, s.track)
 		for s.overtaken.GiveUp(now, sequence.Pressure[struct{}]{}).OK { // each reader reports its own gaps
 		}
 	}
@@ -112,6 +113,17 @@ func (s *Shared) Failed() bool {
 // Has reports whether a group is here.
 func (s *Shared) Has(group uint64) bool { return len(s.track.Sequences(group, group)) > 0 }
 
+// declarationWait is how long the declaration of unused numbers may take to follow the group after them.
+const declarationWait = 50 * time.Millisecond
+
+// fetchWait returns how long to wait before a number is fetched.
+func (s *Shared) fetchWait(group uint64) time.Duration {
+	if s.track.HasUnused() && !s.Has(group) {
+		return declarationWait
+	}
+	return 0
+}
+
 // Passed reports whether a group after the given one has arrived.
 func (s *Shared) Passed(group uint64) bool {
 	s.mu.Lock()
@@ -134,8 +146,8 @@ func (s *Shared) First(ctx context.Context, from uint64) (group uint64, ok bool)
 }
 
 // Read returns a reader that begins with a group, and fetches one at a time until [Reader.SetFetches] is called. It
-// has no end: each number that cannot be had is a gap, after which the caller goes on at [Shared.First] or stops. stall
-// is that of [Policy].
+// has no end: each number that cannot be had is a gap. Unless that is declared unused, the caller then goes on at
+// [Shared.First] or stops. stall is that of [Policy].
 func (s *Shared) Read(from uint64, priority uint8, stall time.Duration) *Reader {
 	policy := Policy{Grace: s.deadline, Stall: stall, Fetches: 1, Retries: 1}
 	r := newReader(Options{Policy: policy, FetchPriority: priority})
@@ -166,7 +178,8 @@ func (b *byNumber) take(now time.Time, r *Reader) (over bool, err error) {
 	if s.ended {
 		end = math.MaxInt64
 	}
-	r.queue.Extend(now, end)
+	declareUnused(r.queue, s.track)
+	r.queue.Extend(now, end, declarations{s.track}.from, s.fetchWait)
 	group, lacking := r.queue.Lacking()
 	switch {
 	case !lacking:

@@ -3,6 +3,7 @@ package ordered
 import (
 	"time"
 
+	"github.com/moqmesh/moqmesh/internal/ordered/sequence"
 	"github.com/moqmesh/moqmesh/moq"
 )
 
@@ -47,6 +48,7 @@ func (s *subscription) outdated(src *source) bool { return s.sub.Outdated(&src.c
 
 func (s *subscription) take(now time.Time, r *Reader) (over bool, err error) {
 	s.takeGroups(now, r)
+	declareUnused(r.queue, r.track)
 	s.noteSkipped(now, r)
 	if !r.opts.Prompt && (r.opts.Unordered || !r.queue.Begun()) {
 		s.noteStart(now, r)
@@ -60,7 +62,23 @@ func (s *subscription) take(now time.Time, r *Reader) (over bool, err error) {
 		}
 		r.queue.End(now, end)
 	}
+	declareUnused(r.queue, r.track) // the start and the end can have added holes
 	return complete && !searching, err
+}
+
+// declareUnused tells a queue which of its holes the publisher has declared unused.
+func declareUnused[T any](q *sequence.Queue[T], t *moq.Track) {
+	if t.HasUnused() {
+		q.Declare(declarations{t}.from)
+	}
+}
+
+// declarations adapts a track to [sequence.Declarations].
+type declarations struct{ *moq.Track }
+
+func (d declarations) from(number uint64) (first, last uint64, ok bool) {
+	r, ok := d.Unused(number)
+	return r.First, r.Last, ok
 }
 
 func (s *subscription) takeGroups(now time.Time, r *Reader) {

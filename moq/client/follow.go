@@ -156,6 +156,7 @@ func (f *Follower) read(ctx context.Context, track string, opts moq.SubscribeOpt
 	}
 	p.continuity.reported = nil // this subscription may yet bring it
 	how := ReadOptions{Unordered: f.Unordered, Fetch: f.Fetch, OnGap: func(g Gap) { p.continuity.report(g, f.Unordered) }}
+	how.declared = true      // continuity would take them for missing
 	if !p.continuity.begun { // otherwise the last group comes again, which is better proof
 		how.onAnswer = p.outage.resume
 	}

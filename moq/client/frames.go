@@ -51,6 +51,7 @@ type ReadOptions struct {
 
 	onAnswer func()             // is called when the publisher has described a live track; can be nil
 	onEnd    func(group uint64) // is called after the last frame of a complete group; can be nil
+	declared bool               // OnGap is also told of the numbers that the publisher has declared unused
 }
 
 // Frames is [Frames] with options.
@@ -123,7 +124,9 @@ func read(ctx context.Context, b *moq.Broadcast, key moq.TrackKey, opts moq.Subs
 		case err != nil:
 			return err
 		case item.Kind == ordered.IsGap:
-			how.report(gapOf(item.Gap))
+			if !item.Gap.Declared || how.declared {
+				how.report(gapOf(item.Gap))
+			}
 		case item.Kind == ordered.IsGroupEnd:
 			how.ended(item.Group)
 		case item.Kind == ordered.IsFrame:

@@ -22,7 +22,8 @@ const (
 	// GapOverflow means that more than [ReadOptions.MaxBytes] was waiting for the groups.
 	GapOverflow GapReason = "overflow"
 	// GapUnused numbers are no loss, as far as the reader can tell: the publisher does not count up by one. The reader
-	// concludes that after three gaps in a row, and then no longer waits.
+	// concludes that after three gaps in a row, and then no longer waits. Numbers that the publisher declares unused
+	// are not reported at all.
 	GapUnused GapReason = "unused"
 	// GapBeforeStart groups precede the first that a reader gets. [ReadOptions] do not report them.
 	GapBeforeStart GapReason = "before-start"

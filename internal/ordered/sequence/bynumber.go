@@ -3,10 +3,14 @@ package sequence
 import "time"
 
 // Extend is for a reader that is told of no arrivals, and fetches one group after the other from the one that it
-// expects. It adds the next few groups, as far as they are below end.
-func (q *Queue[T]) Extend(now time.Time, end uint64) {
-	for ; q.top < end && len(q.slots) < max(q.Policy.Fetches, 2); q.top++ {
-		q.slots = append(q.slots, &Slot[T]{first: q.top, last: q.top, since: now, judged: true})
+// expects. It adds the next few groups, as far as they are below end. Each is fetched after the time that wait returns.
+func (q *Queue[T]) Extend(now time.Time, end uint64, unused Declarations, wait func(group uint64) time.Duration) {
+	for q.top < end && len(q.slots) < max(q.Policy.Fetches, 2) {
+		s := &Slot[T]{first: q.top, last: q.top, since: now, judged: true, fetchAt: now.Add(wait(q.top))}
+		if first, last, ok := unused(q.top); ok && first <= q.top {
+			s = declaredSlot[T](q.top, last, now)
+		}
+		q.slots, q.top = append(q.slots, s), s.last+1
 	}
 }
 

@@ -6,6 +6,7 @@ type Gap struct {
 	Frame       int    // the first frame that First lacks
 	Reason      Reason
 	Doubtful    bool  // the publisher has not shown that it counts up by one, so these groups may never have existed
+	Declared    bool  // the reason is Unused, and the publisher has said so
 	Err         error // why the group was reset, or its fetch failed; nil = neither happened
 }
 

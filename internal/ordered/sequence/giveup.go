@@ -150,7 +150,7 @@ func (q *Queue[T]) slowAt(s *Slot[T]) (due time.Time) {
 // pass gives up a slot, together with the holes that follow it directly and are due for the same reason.
 func (q *Queue[T]) pass(now time.Time, s *Slot[T], reason Reason) Verdict[T] {
 	gap := s.gap(reason)
-	gap.Doubtful = reason == Unused || reason == Missing && q.numbering.adjacent == 0
+	gap.Doubtful = reason == Unused || reason == Missing && q.numbering.adjacent == 0 && !s.certain
 	q.Remove(s)
 	for s.state == absent && reason == Missing {
 		i, ok := q.find(gap.Last + 1)
@@ -170,7 +170,7 @@ func (q *Queue[T]) pass(now time.Time, s *Slot[T], reason Reason) Verdict[T] {
 }
 
 func (s *Slot[T]) gap(reason Reason) Gap {
-	return Gap{First: s.first, Last: s.last, Frame: s.frame, Reason: reason, Err: s.err}
+	return Gap{First: s.first, Last: s.last, Frame: s.frame, Reason: reason, Declared: s.declared && reason == Unused, Err: s.err}
 }
 
 func (q *Queue[T]) remember(gap Gap) {

@@ -73,6 +73,8 @@ type Slot[T any] struct {
 	err         error
 	judged      bool // the numbering has been consulted about it
 	doubtful    bool // its numbers are groups only if the publisher is dense
+	declared    bool // the publisher has declared its numbers unused
+	certain     bool // it has declared those next to it unused, so this has a group
 
 	fetchAt  time.Time
 	attempts int      // fetches since the last new frame
@@ -220,12 +222,12 @@ func (q *Queue[T]) revive(s *Slot[T]) bool {
 	gap := q.passed[i]
 	var rest []Gap
 	if gap.First < s.first {
-		rest = append(rest, Gap{First: gap.First, Last: s.first - 1, Frame: gap.Frame, Reason: gap.Reason})
+		rest = append(rest, Gap{First: gap.First, Last: s.first - 1, Frame: gap.Frame, Reason: gap.Reason, Declared: gap.Declared})
 	} else {
 		s.frame = gap.Frame
 	}
 	if s.first < gap.Last {
-		rest = append(rest, Gap{First: s.first + 1, Last: gap.Last, Reason: gap.Reason})
+		rest = append(rest, Gap{First: s.first + 1, Last: gap.Last, Reason: gap.Reason, Declared: gap.Declared})
 	}
 	q.passed = slices.Replace(q.passed, i, i+1, rest...)
 	q.passed = q.passed[max(len(q.passed)-maxHoles, 0):]
@@ -257,7 +259,7 @@ func (q *Queue[T]) tooLate(group uint64) {
 func (q *Queue[T]) saw(now time.Time, adjacent bool) {
 	if adjacent && q.numbering.sparse() && !q.Policy.Unordered && q.Policy.Fetches > 0 {
 		for _, s := range q.slots {
-			if s.state == absent && s.reason == Unused {
+			if s.state == absent && s.reason == Unused && !s.declared {
 				s.judged, s.refused = false, false
 				s.wait, s.reason = q.Policy.Deadline, Missing
 			}
@@ -267,10 +269,11 @@ func (q *Queue[T]) saw(now time.Time, adjacent bool) {
 		return
 	}
 	q.passed = slices.DeleteFunc(q.passed, func(g Gap) bool {
-		if g.Reason == Unused {
+		doubted := g.Reason == Unused && !g.Declared
+		if doubted {
 			q.addHole(now, g.First, g.Last+1)
 		}
-		return g.Reason == Unused
+		return doubted
 	})
 }
 

@@ -26,6 +26,7 @@ type publisher struct {
 	once    sync.Once
 	work    sync.WaitGroup
 	fetches atomic.Int64
+	unused  atomic.Int64 // fetches of numbers that it declares unused
 }
 
 func (p *publisher) check(err error) {
@@ -47,7 +48,14 @@ func (p *publisher) Open(w *moq.TrackWriter) {
 	p.once.Do(func() {
 		groups := p.script.groups
 		w.SetStart(groups[0].number)
-		for _, g := range groups {
+		for i, g := range groups {
+			if p.script.declared && i > 0 {
+				late := time.Duration(i%2) * ms // so that the group overtakes it
+				if i < 4 {
+					late = -ms
+				}
+				p.after(roundTrip+g.start+late, func() { w.SkipGroups(groups[i-1].number+1, g.number-1) })
+			}
 			if !g.dropped {
 				p.after(roundTrip+g.start+g.delay, func() { p.send(w, g, g.sent, 0) })
 			}
@@ -92,6 +100,10 @@ func (p *publisher) send(track *moq.TrackWriter, g *group, frames int, ago time.
 // Fetch has only the groups that the script calls fetchable.
 func (p *publisher) Fetch(_ moq.TrackKey, w *moq.GroupWriter, _ uint64, _ uint8) (cancel func()) {
 	p.fetches.Add(1)
+	within := w.Sequence() < p.script.groups[len(p.script.groups)-1].number
+	if p.script.declared && within && !slices.ContainsFunc(p.script.groups, func(g *group) bool { return g.number == w.Sequence() }) {
+		p.unused.Add(1)
+	}
 	p.after(roundTrip, func() {
 		i := slices.IndexFunc(p.script.groups, func(g *group) bool { return g.number == w.Sequence() && g.fetchable })
 		if i < 0 {

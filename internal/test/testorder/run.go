@@ -76,6 +76,9 @@ func (s *script) run(t *testing.T, u User) {
 	if n := p.fetches.Load(); n > maxFetches || n > 0 && !u.Fetches {
 		t.Errorf("%d fetches", n)
 	}
+	if n := p.unused.Load(); n > 0 {
+		t.Errorf("%d fetches of unused numbers", n)
+	}
 	if track.last >= quiet && !u.Unordered {
 		t.Errorf("the last frame has waited for the end of the track")
 	}

@@ -26,19 +26,27 @@ func table() []*script {
 		video("numbers in steps of 1,000").renumber(func(i uint64) uint64 { return 1000 * i }),
 		video("timestamps as numbers").renumber(func(i uint64) uint64 { return 1_800_000_000_000_000 + 1_000_003*i }),
 		video("numbers leap once").renumber(func(i uint64) uint64 { return i + i/5<<40 }),
+		audio("declared numbers").declare(byTime),
+		audio("declared numbers, and groups arrive in reverse").declare(byTime).delay(10, 70*ms).delay(11, 35*ms),
+		audio("declared numbers, and groups are lost").declare(byTime).drop(5, 10, 15, 20, 25),
+		audio("declared numbers, and lost groups can be fetched").declare(byTime).drop(10, 20).fetchable(10, 20),
+		audio("declared holes of any size, and a group is late").declare(func(i uint64) uint64 { return i + i/3*7 + i/20<<61 }).delay(12, 130*ms),
 		video("the track breaks").breaks(),
 	}
 }
+
+func byTime(i uint64) uint64 { return 20_000 * i }
 
 const audioGroups, videoGroups, frameTime = 30, 9, 20 * ms
 
 // script is what a publisher sends.
 type script struct {
-	name   string
-	video  bool
-	groups []*group
-	sparse bool // readers may take unused numbers for lost groups
-	broken bool // the track ends with an error
+	name     string
+	video    bool
+	groups   []*group
+	sparse   bool // readers may take unused numbers for lost groups
+	declared bool // the publisher declares the numbers that it leaves out
+	broken   bool // the track ends with an error
 }
 
 // group is a group of a script. Its frames are frameTime apart.
@@ -66,6 +74,12 @@ func newScript(name string, groups, frames int) *script {
 
 func audio(name string) *script { return newScript(name, audioGroups, 1) }
 func video(name string) *script { return newScript(name, videoGroups, 50) }
+
+func (s *script) declare(number func(uint64) uint64) *script {
+	s.renumber(number)
+	s.sparse, s.declared = false, true
+	return s
+}
 
 func (s *script) delay(group int, by time.Duration) *script {
 	s.groups[group].delay = by

@@ -259,7 +259,8 @@ func (f *fetching) Parse(b []byte) (h ingress.ObjectHeader, n int, err error) {
 	}
 	f.group, h.Size = o.Group, o.Size
 	h.Object = moq.Object{ID: o.Object, Subgroup: o.Subgroup, Priority: 255 - o.Priority, Status: moq.ObjectStatus(o.Status), Datagram: o.Datagram}
-	return h, n, f.stamps.read(&h, o.Properties, f.objects.Version)
+	_, err = f.stamps.read(&h, o.Properties, f.objects.Version)
+	return h, n, err
 }
 
 // Received implements [ingress.ObjectFormat].

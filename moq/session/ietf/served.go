@@ -61,8 +61,13 @@ func (v *served) AppendFrame(b []byte, p moq.Part, first bool) []byte {
 		}
 		o.Status = moqt.Status(p.Object.Status)
 	}
-	var scratch [16]byte
-	o.Properties = properties.Encode(scratch[:0], p.Object, p.Timestamp, v.v)
+	var scratch [24]byte
+	if p.UnusedBelow > 0 {
+		stated := moqt.Properties{{ID: moqt.PropertyTimestamp, Number: p.Timestamp}, {ID: moqt.PropertyGroupGap, Number: p.UnusedBelow}}
+		o.Properties = stated.Append(scratch[:0], v.v)
+	} else {
+		o.Properties = properties.Encode(scratch[:0], p.Object, p.Timestamp, v.v)
+	}
 	return o.Append(b, v.v, !v.bare)
 }
 

@@ -167,7 +167,10 @@ func (p *pull) readObject(h *ingress.ObjectHeader, group uint64, block []byte) e
 			return fmt.Errorf("end at group %d, below one already seen: %w", end, err)
 		}
 	}
-	err := p.stamps.read(h, block, p.s.v)
+	gap, err := p.stamps.read(h, block, p.s.v)
+	if gap > 0 && gap <= group {
+		p.w.SkipGroups(group-gap, group-1)
+	}
 	if errors.Is(err, properties.ErrTooLarge) {
 		p.w.RefuseObject(group, ingress.Clock{})
 	}

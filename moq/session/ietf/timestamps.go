@@ -20,14 +20,14 @@ type timestamps struct {
 	last      atomic.Uint64 // for objects without a timestamp
 }
 
-// read completes a header from the object's properties.
-func (t *timestamps) read(h *ingress.ObjectHeader, block []byte, v moqt.Version) error {
+// read completes a header from the object's properties, and returns their PRIOR_GROUP_ID_GAP.
+func (t *timestamps) read(h *ingress.ObjectHeader, block []byte, v moqt.Version) (groupGap uint64, err error) {
 	at, err := properties.Read(&h.Object, block, v, t.timescale > 0)
 	switch {
 	case errors.Is(err, moqt.ErrPair):
-		return undecodable(err)
+		return 0, undecodable(err)
 	case err != nil:
-		return err
+		return 0, err
 	case t.timescale == 0:
 		h.Timestamp = t.milliseconds(at, time.Now())
 	case at.Timestamp.OK:
@@ -36,7 +36,7 @@ func (t *timestamps) read(h *ingress.ObjectHeader, block []byte, v moqt.Version)
 	default:
 		h.Timestamp = t.last.Load()
 	}
-	return nil
+	return at.GroupGap, nil
 }
 
 // milliseconds returns the timestamp of an object in a track without a timescale. In LOC an object can state one, which publishers

@@ -155,13 +155,16 @@ func (o *opening) resume(g *moq.GroupWriter, err error) error {
 	return err
 }
 
-// end ends the opening. It returns the reported groups, and the other numbers after from that have been passed over.
-func (o *opening) end(from uint64) (skipped map[uint64]error, gaps []uint64) {
+// end ends the opening. It returns the reported groups, and the other numbers after from that have been passed over and
+// may be groups of t.
+func (o *opening) end(t *moq.Track, from uint64) (skipped map[uint64]error, gaps []uint64) {
 	o.mu.Lock()
 	defer o.mu.Unlock()
 	o.over = true
 	for sequence := from; sequence < o.highest && len(gaps) < maxOpening; sequence++ {
-		if !o.arrived[sequence] && o.skipped[sequence] == nil {
+		if unused, ok := t.UnusedAt(sequence); ok {
+			sequence = unused.Last
+		} else if !o.arrived[sequence] && o.skipped[sequence] == nil {
 			gaps = append(gaps, sequence)
 		}
 	}
@@ -180,7 +183,7 @@ func (o *opening) finish() {
 // Other gaps may be unused numbers, so those are only tried, and only while that finds something.
 func (c *pull) fetchSkipped(ctx context.Context) {
 	from, _ := c.start()
-	skipped, gaps := c.opening.end(from)
+	skipped, gaps := c.opening.end(c.w.Track(), from)
 	want, _ := c.w.Demand()
 	if want.MaxAge == 0 { // the readers want only the newest group
 		for _, sequence := range slices.Sorted(maps.Keys(skipped)) {

@@ -177,6 +177,36 @@ func TestDropWithAnErrorIsALoss(t *testing.T) {
 	})
 }
 
+// Another implementation names both unused numbers and stale groups with the code 0.
+func TestDropsThatAreUnusedNumbers(t *testing.T) {
+	for name, tt := range map[string]struct {
+		groups []uint64
+		unused bool
+	}{
+		"microseconds":       {[]uint64{0, 1_000_000}, true},
+		"milliseconds":       {[]uint64{0, 107, 214, 321}, true},
+		"a burst":            {[]uint64{0, 500}, false},
+		"congestion":         {[]uint64{0, 1, 2, 3, 4, 100, 200, 300}, false},
+		"single stale group": {[]uint64{0, 2, 4, 6, 8}, false},
+	} {
+		synctest.Test(t, func(t *testing.T) {
+			p := newForeignPublisher(t, time.Minute)
+			p.start(tt.groups[0])
+			for i, group := range tt.groups[1:] {
+				if first := tt.groups[i] + 1; first < group {
+					p.write(p.answers, lite.SubscribeDrop{First: first, Last: group - 1}.Append(nil, lite.V06))
+				}
+				p.close(p.begin(group, 0))
+			}
+			time.Sleep(2 * time.Second)
+			r, unused := p.reader.Track().Unused(0)
+			if fetches := p.fetches.Load(); unused != tt.unused || unused && (r.First != 1 || fetches > 0) {
+				t.Errorf("%s: the numbers %v are unused: %t, after %d fetches", name, r, unused, fetches)
+			}
+		})
+	}
+}
+
 // A peer that does not know the answer would end the track.
 func TestSkipsAreReportedOnlyOnRequest(t *testing.T) {
 	eachVersion(t, lite.V05, func(t *testing.T, v lite.Version) {

@@ -41,6 +41,8 @@ type pull struct {
 	end     uint64        // one past the last group, according to the peer; 0 until then
 	counted uint64        // number of group streams, according to the peer; 07, or if exact
 	exact   bool          // see answerStreams
+	unsent  uint64        // numbers that the peer has named in SUBSCRIBE_DROP
+	drops   dropJudge
 }
 
 // errUnserved marks a subscription that was unroutable before it had started, so that another
@@ -221,6 +223,10 @@ func (c *pull) asked() {
 func (c *pull) accepted() {
 	c.mu.Lock()
 	defer c.mu.Unlock()
+	c.acceptedLocked()
+}
+
+func (c *pull) acceptedLocked() {
 	if !c.taken && c.request != nil {
 		c.request.SetReadDeadline(time.Time{})
 	}
@@ -256,7 +262,10 @@ func (s *Session) subscription(id uint64) *pull {
 
 // group starts a group that has arrived.
 func (c *pull) group(h lite.GroupHeader) (*moq.GroupWriter, error) {
-	c.accepted()
+	c.mu.Lock()
+	c.acceptedLocked()
+	c.drops.arrive(h.Sequence)
+	c.mu.Unlock()
 	c.watchdog.Heard()
 	c.waited()
 	c.opening.arrive(h.Sequence, true)
@@ -347,13 +356,13 @@ func (c *pull) rest(info moq.TrackInfo, count, lowest uint64) (missing bool, qui
 		return count < c.counted, 0
 	case !c.started:
 		return false, 0
-	case info.MaxAge == 0 && begun && newest+1 == c.end && count < c.end-min(c.from, lowest, c.end):
+	case info.MaxAge == 0 && begun && newest+1 == c.end && count+c.unsent < c.end-min(c.from, lowest, c.end):
 		// The peer skips a version of a catalog that the next one follows at once, and does not say so.
 		return false, ingress.GraceFor(c.s.peer.Conn.Stats().RTT)
 	case min(c.from, lowest) > c.in.Floor:
 		quiet = ingress.GraceFor(c.s.peer.Conn.Stats().RTT)
 	}
-	return count < c.end-min(c.from, lowest, c.end), quiet
+	return count+c.unsent < c.end-min(c.from, lowest, c.end), quiet
 }
 
 // floor is the lowest group that we request. Up to 06-wip groups before the newest one have to be

@@ -56,13 +56,16 @@ func (c *pull) readSkipped(r *bufio.Reader) error {
 	return nil
 }
 
-// dropped handles a SUBSCRIBE_DROP. With the code 0 it names no error, and may stand for numbers that were never used.
+// dropped handles a SUBSCRIBE_DROP.
 func (c *pull) dropped(m lite.SubscribeDrop) {
 	if m.Last < m.First {
 		return
 	}
-	c.in.Count(m.Last - m.First + 1)
-	if m.Code == 0 {
+	c.mu.Lock()
+	c.unsent += min(m.Last-m.First+1, wire.MaxVarint-c.unsent)
+	c.mu.Unlock()
+	if m.Code == 0 || m.Code == uint64(codeUnused) {
+		c.declared(m)
 		return
 	}
 	for back := min(m.Last-m.First, maxDropped-1) + 1; back > 0; back-- {

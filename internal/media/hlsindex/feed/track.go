@@ -62,8 +62,8 @@ type Frame struct {
 	Timestamp time.Duration // as MoQ carries it
 }
 
-// Frames yields the frames from one on, through groups of consecutive numbers. The last that it yields is an error, with the place
-// that it could not read.
+// Frames yields the frames from one on, through groups whose numbers are consecutive, apart from those declared unused. The last
+// that it yields is an error, with the place that it could not read.
 func (t *Track) Frames(ctx context.Context, init *cmaf.Init, group uint64, first int) iter.Seq2[Frame, error] {
 	return func(yield func(Frame, error) bool) {
 		pass := pass{init: init, group: group, next: first, yield: yield}
@@ -129,6 +129,8 @@ func (p *pass) run(ctx context.Context, t *Track) bool {
 			frames.SetFetches(ahead)
 			p.advance(false)
 			whole, err = true, context.Cause(ctx)
+		case item.Gap.Declared:
+			p.group, p.next = item.Gap.Last+1, 0
 		case p.sparse && !p.skipped && errors.Is(item.Gap.Err, moq.ErrNotFound):
 			p.advance(true)
 			if item.Gap.Last > item.Gap.First { // the reader reports a hole as one gap or several, as its fetches fail

@@ -2,6 +2,7 @@ package egress
 
 import (
 	"context"
+	"math"
 	"sync/atomic"
 	"time"
 
@@ -91,10 +92,12 @@ type Delivery struct {
 	started  bool       // a group has been started
 	named    bool       // the peer knows the first group
 	newest   uint64     // highest group started; valid if started
+	lowest   uint64     // lowest group started or named; MaxUint64 = none
 	streams  uint64     // group streams opened
 	since    time.Time  // start of the subscription
 
 	unreported *moq.GroupReader // a loss whose report has to wait; usually nil
+	declared   *declarations    // nil unless the track has unused numbers
 }
 
 // Deliver starts a subscription of peer, which Run serves. Errors are those of
@@ -102,7 +105,7 @@ type Delivery struct {
 func (d *Sender) Deliver(b *moq.Broadcast, key moq.TrackKey, opts moq.SubscribeOptions, peer Subscriber, paused bool) (*Delivery, error) {
 	v := &Delivery{
 		sender: d, peer: peer, opts: opts, priority: opts.Priority, urgency: groupUrgency,
-		donec: make(chan struct{}), since: time.Now(), replay: b.IsReplay(), transcoded: isTranscodedMedia(b, key),
+		lowest: math.MaxUint64, donec: make(chan struct{}), since: time.Now(), replay: b.IsReplay(), transcoded: isTranscodedMedia(b, key),
 	}
 	v.paused.Store(paused)
 	v.objects, v.layers.top = opts.Objects, moq.DefaultTrackInfo.Priority
@@ -267,14 +270,15 @@ func (v *Delivery) conclude() (over bool) {
 	if v.started && !v.named {
 		var first uint64
 		if first, _, v.named = v.sub.First(); v.named {
+			v.lowest = min(v.lowest, first)
 			v.date()
 			v.peer.Begins(first)
 		}
 	}
-	reporting := v.reportMissed()
+	reporting, declaring := v.reportMissed(), v.declareUnused()
 	at := Standing{
 		End: end, Known: known, Streams: v.streams,
-		Drained: complete && len(v.waiting) == 0, Open: len(v.open) > 0 || reporting,
+		Drained: complete && len(v.waiting) == 0, Open: len(v.open) > 0 || reporting || declaring,
 		Reached: v.started && v.opts.End.Set && v.newest >= v.opts.End.V && len(v.waiting) == 0 && !v.sub.Awaits(),
 	}
 	if at.Drained {

@@ -170,6 +170,9 @@ func (g *groupSender) next() (run []byte, last bool, err error) {
 		return p.Payload, last, nil
 	}
 	p.Skipped = p.ID() - g.nextID
+	if g.nextID == 0 && p.Object == nil {
+		p.UnusedBelow = g.v.unusedBelow(g.r.Sequence())
+	}
 	if g.piece = g.v.peer.AppendFrame(g.piece[:0], p, g.nextID == 0); len(g.piece) == 0 {
 		return g.next()
 	}

@@ -31,6 +31,8 @@ func (f *Fetch) sendRange(ctx context.Context) error {
 		var err error
 		if f.track.Has(group) {
 			err = f.sendGroup(ctx, group)
+		} else if unused := f.unusedFrom(group); unused > 0 {
+			group = f.after(group, min(unused-1, max(group, last)-min(group, last)))
 		} else {
 			missing := f.Within(group, f.lastMissing(group, last))
 			_, group = missing.ends()
@@ -40,6 +42,18 @@ func (f *Fetch) sendRange(ctx context.Context) error {
 			return err
 		}
 		group = f.after(group, 1)
+	}
+}
+
+// unusedFrom returns how many numbers from a group on are known to be unused, in the order of the request.
+func (f *Fetch) unusedFrom(group uint64) uint64 {
+	switch r, ok := f.track.UnusedAt(group); {
+	case !ok:
+		return 0
+	case f.Backward:
+		return group - r.First + 1
+	default:
+		return r.Last - group + 1
 	}
 }
 
@@ -87,13 +101,20 @@ func (f *Fetch) sendOneByOne(ctx context.Context, r Request) error {
 	}()
 	first, _ := r.ends()
 	count := r.To.Group - r.From.Group + 1
-	for n, absent := uint64(0), 0; n < count; n++ {
-		for len(ahead) < lookAhead && n+uint64(len(ahead)) < count {
-			g, err := f.request(ctx, r.after(first, n+uint64(len(ahead))))
+	for n, absent := uint64(0), 0; ; { // n numbers have been requested, or are unused
+		for len(ahead) < lookAhead && n < count {
+			if unused := f.unusedFrom(r.after(first, n)); unused > 0 {
+				n += unused
+				continue
+			}
+			g, err := f.request(ctx, r.after(first, n))
 			if err != nil {
 				return err
 			}
-			ahead = append(ahead, g)
+			ahead, n = append(ahead, g), n+1
+		}
+		if len(ahead) == 0 {
+			return nil
 		}
 		next := ahead[0]
 		err := next.Err()
@@ -113,7 +134,6 @@ func (f *Fetch) sendOneByOne(ctx context.Context, r Request) error {
 			absent++
 		}
 	}
-	return nil
 }
 
 // request starts to fetch a group.

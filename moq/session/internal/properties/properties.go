@@ -30,10 +30,11 @@ var (
 	ErrForbidden = fmt.Errorf("forbidden object property: %w", moq.ErrMalformed)
 )
 
-// Time is what the properties of an object say about its timestamp.
+// Time is what the properties of an object say about its timestamp, and about the number of its group.
 type Time struct {
 	Timestamp moqt.Optional[uint64]
 	Timescale uint64 // 0: that of the track
+	GroupGap  uint64 // how many numbers directly below its group are unused
 }
 
 // Read sets the Properties, Stamped and Gap of an object from a block of draft v, which it does not keep. stamped: the
@@ -50,6 +51,7 @@ func Read(o *moq.Object, block []byte, v moqt.Version, stamped bool) (t Time, er
 		return t, nil
 	}
 	t.Timescale, _ = Number(ps, moqt.PropertyTimescale, v)
+	t.GroupGap, _ = Number(ps, moqt.PropertyGroupGap, v)
 	o.Gap, _ = Number(ps, moqt.PropertyObjectGap, v)
 	if _, mandatory := Mandatory(ps, v); mandatory || o.Gap > o.ID {
 		return t, ErrForbidden
