@@ -91,6 +91,7 @@ type timedEvent struct {
 	ID     string `json:"id"`
 	TimeMs int64  `json:"time_ms" doc:"its time on the timestamps of the broadcast's frames"`
 	Run    string `json:"run,omitempty" doc:"the publisher's run that the time belongs to, if its catalog names one"`
+	Public bool   `json:"public" doc:"whether anonymous viewers get it. One that was posted to a private stream stays with those who have a ticket"`
 }
 
 type oneTimedEvent struct{ Body timedEvent }
@@ -118,7 +119,7 @@ func (s timedEventAPI) addEvent(ctx context.Context, in *timedEventRequest) (*on
 	}
 	out := new(oneTimedEvent)
 	err = s.publisher.Send(ctx, v, e, at, func(placed store.TimedEvent) error {
-		out.Body = timedEvent{ID: placed.ID, TimeMs: placed.Time.Milliseconds(), Run: placed.Run}
+		out.Body = timedEvent{ID: placed.ID, TimeMs: placed.Time.Milliseconds(), Run: placed.Run, Public: placed.Public}
 		return promise(ctx, out)
 	})
 	if err != nil {

@@ -149,7 +149,7 @@ func (w *Writer) createDeclared(all []*Track) error {
 }
 
 // ownName matches the names of the tracks that a Writer or an archive makes, except those of the HLS index.
-var ownName = regexp.MustCompile(`^((video|audio)[0-9]*|catalog(\.json)?|events(\.api)?|scte35)$`)
+var ownName = regexp.MustCompile(`^((video|audio)[0-9]*|catalog(\.json)?|events\.(api|public)|(events|scte35)(\.once)?)$`)
 
 // createData creates an event timeline, or without an event type a track of messages, unless it exists.
 func (w *Writer) createData(name, eventType string) (created bool, err error) {
@@ -171,13 +171,26 @@ func (w *Writer) createData(name, eventType string) (created bool, err error) {
 	case "":
 		d.messages = append(d.messages, &messageTrack{name: name, w: track})
 	case events.SCTE35Type:
-		d.cues = &eventTrack{events.NewWriter(track, eventType, 0), events.NewLimiter()}
+		d.cues, err = w.newEventTrack(track, entry)
 	default:
-		d.events = &eventTrack{events.NewWriter(track, eventType, 0), events.NewLimiter()}
-		d.events.HoldBack = true // cues keep their pre-roll
+		d.events, err = w.newEventTrack(track, entry)
+	}
+	if err != nil {
+		return false, err
 	}
 	d.listed = append(d.listed, entry)
 	return true, nil
+}
+
+// newEventTrack returns the timeline on a track, and creates its copy without repeats, which no catalog lists.
+func (w *Writer) newEventTrack(track *moq.TrackWriter, entry mediacatalog.DataTrack) (*eventTrack, error) {
+	once, err := w.b.Create(entry.Name+events.OnceSuffix, events.TrackInfo)
+	if err != nil {
+		return nil, fmt.Errorf("create track %s: %w", entry.Name+events.OnceSuffix, err)
+	}
+	t := &eventTrack{events.NewWriter(track, entry.EventType, 0), events.NewLimiter()}
+	t.Once, t.HoldBack = once, entry.EventType != events.SCTE35Type // cues keep their pre-roll
+	return t, nil
 }
 
 // advanceData takes a sample whose times are the broadcast's. It publishes what has waited for it, and ends old groups.

@@ -221,3 +221,31 @@ func TestLimitsOfEventsAndMessages(t *testing.T) {
 		t.Errorf("%d events are published, want the %d that were accepted", n, events.Burst+1)
 	}
 }
+
+func TestCopyOfATimelineHasEachEventOnce(t *testing.T) {
+	b := newBench(t)
+	b.frames(0, 1000)
+	b.check(b.w.Event(b.now, Event{ID: "a", Type: "t", Duration: time.Hour}))
+	b.frames(1000, 4000)
+	b.check(b.w.Event(b.now, Event{ID: "b", Type: "t"}))
+	b.check(b.w.Event(b.now, Event{ID: "c", Type: "t"}))
+	b.check(b.w.Close())
+	for track, want := range map[string]string{EventTrack: "|a.|a.|ab.c.", EventTrack + events.OnceSuffix: "|a.|.|b.c."} {
+		var got strings.Builder
+		for _, group := range objectsOf(t, b.b, track) {
+			got.WriteString("|")
+			for _, object := range group {
+				records, _, err := events.Parse(object)
+				b.check(err)
+				for _, r := range records {
+					e, _ := r.Event()
+					got.WriteString(e.ID)
+				}
+				got.WriteString(".")
+			}
+		}
+		if got.String() != want {
+			t.Errorf("%s has %s, want %s", track, &got, want)
+		}
+	}
+}

@@ -4,6 +4,7 @@ import (
 	"sync"
 
 	"github.com/moqmesh/moqmesh/internal/gate"
+	"github.com/moqmesh/moqmesh/moq"
 	"github.com/moqmesh/moqmesh/moq/session"
 	"github.com/moqmesh/moqmesh/moq/wire/lite"
 	"github.com/moqmesh/moqmesh/relay/auth"
@@ -23,6 +24,7 @@ func (r *Relay) access(g auth.Grant, setup lite.Setup) session.Access {
 	}
 	if c := g.Credential(); !c.LiveSince().IsZero() { // a renewal has the same
 		a.Since = c.GroupsSince
+		a.Track = func(path string, b *moq.Broadcast, asked string) string { return c.LiveTrack(path, b, asked) }
 	}
 	if g.Lease.Renews() { // the rights may grow, also in a direction in which there are none yet
 		a.Publish, a.Subscribe, a.Widened = g.Lease.MayPublish, g.Lease.MaySubscribe, g.Lease.Widened

@@ -8,13 +8,14 @@ import { EventWriter, MessageWriter, TRACK_INFO } from "./datawriters.js";
 const MAX_TRACKS = 16;
 
 /** Names that the publisher or an archive gives to tracks of its own. */
-const RESERVED = /^(catalog|catalog\.json|timeline\.json|scte35|(video|audio)\d*|.*\.(timeline|recorded))$/;
+const RESERVED = /^(catalog|catalog\.json|timeline\.json|scte35|(events|scte35)\.once|events\.public|(video|audio)\d*|.*\.(timeline|recorded))$/;
 
 /** What carries the tracks. mediaTime is in milliseconds; null = there is no frame yet.
  * @typedef {object} Carrier
  * @property {number | null} mediaTime
  * @property {(listed: import("../media/records.js").ListedTrack, info: typeof TRACK_INFO) =>
- *   import("./datawriters.js").Track | undefined} addDataTrack */
+ *   import("./datawriters.js").Track | undefined} addDataTrack
+ * @property {(name: string, info: typeof TRACK_INFO) => import("./datawriters.js").Track | undefined} addUnlistedTrack */
 
 /** @typedef {object} TimedEventInit
  * @property {string} type
@@ -78,9 +79,10 @@ export class DataTracks {
 
   /** @param {string} name */
   #open(name) {
-    const Writer = name === EVENTS ? EventWriter : MessageWriter;
+    const once = name === EVENTS && this.#carrier?.addUnlistedTrack(`${EVENTS}.once`, TRACK_INFO);
     const track = this.#carrier?.addDataTrack({ name, eventType: name === EVENTS ? EVENT_TYPE : "" }, TRACK_INFO);
-    this.#writers.set(name, track ? new Writer(track) : null);
+    if (!track) this.#writers.set(name, null);
+    else this.#writers.set(name, once ? new EventWriter(track, once) : new MessageWriter(track));
   }
 
   #now() {

@@ -118,13 +118,16 @@ function copyOf(data) {
 /** The first object of a group has all records that still apply, and each further one a new one (MSF, 8.3). */
 export class EventWriter {
   #groups;
+  #once;
   #limiter = new Limiter(EVENT_RATE);
   #window = /** @type {{ id: string, time: number, end: number, record: string, size: number, held: boolean }[]} */ ([]);
   #listed = false; // the newest group has records
 
-  /** @param {Track} track */
-  constructor(track) {
+  /** @param {Track} track
+   * @param {Track} once gets the same groups without repeats, for viewers who must not have what was sent before some time */
+  constructor(track, once) {
     this.#groups = new Groups(track);
+    this.#once = new Groups(once);
   }
 
   /** An event whose id repeats one that still applies is left out. @param {number} now @param {OutgoingEvent} event */
@@ -148,7 +151,8 @@ export class EventWriter {
     const due = this.#window.filter(({ held, time }) => held && time <= now + LEAD);
     for (const entry of due) entry.held = false;
     this.#groups.advance(now);
-    if (due.length > 0) this.#put(this.#groups.open ? due : this.#window);
+    this.#once.advance(now);
+    if (due.length > 0) this.#put(this.#groups.open ? due : this.#window, due);
   }
 
   /** Publishes what is due, repeats the records that still apply, and says once when there are none. Call it a few times a second.
@@ -157,7 +161,7 @@ export class EventWriter {
     this.#release(now);
     if (!this.#listed || now - this.#groups.began < REPEAT) return;
     this.#expire(now);
-    this.#put(this.#window);
+    this.#put(this.#window, []);
   }
 
   /** @param {number} now */
@@ -165,12 +169,18 @@ export class EventWriter {
     this.#window = this.#window.filter(({ end }) => end + LINGER >= now);
   }
 
-  /** @param {{ record: string, held: boolean }[]} all */
-  #put(all) {
+  /** @param {{ record: string, held: boolean }[]} all @param {{ record: string }[]} fresh those that no group has had */
+  #put(all, fresh) {
     const entries = all.filter(({ held }) => !held);
     this.#listed = entries.length > 0;
-    this.#groups.write(new TextEncoder().encode(`[${entries.map(({ record }) => record).join()}]`));
+    this.#groups.write(objectOf(entries));
+    this.#once.write(objectOf(fresh));
   }
+}
+
+/** @param {{ record: string }[]} entries */
+function objectOf(entries) {
+  return new TextEncoder().encode(`[${entries.map(({ record }) => record).join()}]`);
 }
 
 /** @param {{ size: number }[]} entries */

@@ -80,6 +80,12 @@ export class Packager {
     return track;
   }
 
+  /** Adds a track that no catalog lists.
+   * @param {string} name @param {typeof import("./datawriters.js").TRACK_INFO} info */
+  addUnlistedTrack(name, info) {
+    return this.#broadcast.track(name, info);
+  }
+
   #publish() {
     const all = Object.values(this.#tracks);
     if (all.length === 0) return; // a viewer could take an empty catalog for the newest

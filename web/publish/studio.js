@@ -57,6 +57,11 @@ export class Studio {
     return this.#over.signal.aborted ? undefined : this.#packager.addDataTrack(listed, info);
   }
 
+  /** @param {string} name @param {typeof import("./datawriters.js").TRACK_INFO} info */
+  addUnlistedTrack(name, info) {
+    return this.#over.signal.aborted ? undefined : this.#packager.addUnlistedTrack(name, info);
+  }
+
   /** Silence instead of sound: the track goes on. @param {boolean} muted */
   set muted(muted) {
     this.#muted = muted;

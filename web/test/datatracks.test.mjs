@@ -21,7 +21,11 @@ function onAir(data = new DataTracks()) {
     },
   });
   const packager = new Packager({ track }, 0);
-  const carrier = { mediaTime: 1000, addDataTrack: (listed, info) => packager.addDataTrack(listed, info) };
+  const carrier = {
+    mediaTime: 1000,
+    addDataTrack: (listed, info) => packager.addDataTrack(listed, info),
+    addUnlistedTrack: (name, info) => packager.addUnlistedTrack(name, info),
+  };
   data.carrier = carrier;
   packager.begin(VIDEO);
   const pass = (milliseconds) => {
@@ -60,6 +64,18 @@ test("messages have the video's time, in groups that end after half a second", (
   assert.equal(groups.bids[0].open, false);
   bids.send("c");
   assert.deepEqual(groups.bids.map(({ frames }) => frames), [[[1e6, "a"], [1.25e6, "b"]], [[1.5e6, "c"]]]);
+});
+
+test("the copy of a timeline has the same groups, and each event once", () => {
+  const { data, groups, pass } = onAir(), events = data.events();
+  events.send({ id: "a", type: "t", duration: 60 });
+  pass(3000);
+  events.send({ id: "b", type: "t" });
+  events.send({ id: "c", type: "t" });
+  const ids = (name) => groups[name].map(({ frames }) => frames.map(([, text]) => JSON.parse(text).map(({ data }) => data.id).join("")));
+  assert.deepEqual(ids("events"), [["a"], ["a"], ["ab", "c"]]);
+  assert.deepEqual(ids("events.once"), [["a"], [""], ["b", "c"]]);
+  assert.throws(() => data.messages("events.once"), TypeError);
 });
 
 test("each group repeats the events that still apply, and the last says that none does", () => {

@@ -29,6 +29,11 @@ func IsData(f store.Format) bool {
 	return packaging == catalog.EventTimeline || packaging == catalog.DataPackaging
 }
 
+// IsEventTimeline reports whether a format is that of an event timeline.
+func IsEventTimeline(f store.Format) bool {
+	return f.Kind == "" && catalog.Get[string](catalog.Fields(f.MSF), "packaging") == catalog.EventTimeline
+}
+
 // OnlyData reports whether there are no other tracks than data tracks.
 func OnlyData(tracks map[string]store.Format) bool {
 	for _, f := range tracks {

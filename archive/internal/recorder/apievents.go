@@ -22,7 +22,8 @@ const lastEventsTime = 500 * time.Millisecond
 // of a group has all records that still apply, and the others have what is new.
 type apiEvents struct {
 	target *store.Run
-	run    string // that the publisher's catalog names; "" = none
+	run    string           // that the publisher's catalog names; "" = none
+	opened func() time.Time // see recording.opened
 	warn   func(error)
 
 	w       *store.Writer // nil = the run has no such track yet
@@ -42,7 +43,7 @@ type eventGroup struct {
 // startAPIEvents records the events of the control API until ctx ends.
 func (r *recording) startAPIEvents(ctx context.Context) {
 	a := &apiEvents{
-		target: r.target, run: catalog.Run(r.catalogs),
+		target: r.target, run: catalog.Run(r.catalogs), opened: r.opened,
 		reader: events.Reader{EventType: events.EventType}, window: events.Window{EventType: events.EventType},
 		warn: func(err error) { r.warn("events not recorded", events.APITrack, err) },
 	}
@@ -203,8 +204,9 @@ func (a *apiEvents) add(object []byte) (added []events.Record) {
 	} else if skipped > 0 {
 		a.warn(fmt.Errorf("%d records are malformed or too large", skipped))
 	}
+	onlyPublic := !a.opened().IsZero()
 	for _, record := range records {
-		if !feed.OfRun(record, a.run) || !a.reader.Fresh(record) {
+		if e, _ := record.Event(); onlyPublic && !e.Public || !feed.OfRun(record, a.run) || !a.reader.Fresh(record) {
 			continue
 		}
 		// With its own time, a record that arrives late does not expire before it is stored.

@@ -22,6 +22,8 @@ type Rule struct {
 	Owner  store.Owner // of new runs; a run is never continued for another
 	// Since is when recording was switched on, or the name got its owner; zero = long ago. What was sent before is not stored.
 	Since time.Time
+	// Opened is when the stream was made public; zero = it is private, or has always been public.
+	Opened time.Time
 	// HandedOver: the name has just got its owner, because a stream was created or deleted.
 	HandedOver bool
 	// Pending: a broadcast that was on the air at Since may be that of the former owner, and is not recorded yet.

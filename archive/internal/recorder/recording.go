@@ -334,7 +334,7 @@ func (r *recording) start(ctx context.Context, name string) {
 		for failures := 1; ; failures++ {
 			c := trackCopy{broadcast: from, run: r.target, limit: r.limit, name: name, format: format, prove: invented && failures > 1, generated: generated}
 			c.heard, c.storing, c.twinned = heard, r.storing, r.claims != nil
-			c.returned = r.returned && failures == 1
+			c.returned, c.opened = r.returned && failures == 1, r.opened
 			if err = c.copy(copying); err == nil || copying.Err() != nil || invented && errors.Is(err, errRenumbered) {
 				break
 			}

@@ -9,6 +9,7 @@ import (
 	"sync"
 	"time"
 
+	"github.com/moqmesh/moqmesh/archive/internal/catalog"
 	"github.com/moqmesh/moqmesh/archive/internal/store"
 	"github.com/moqmesh/moqmesh/internal/ordered"
 	"github.com/moqmesh/moqmesh/internal/timing"
@@ -36,14 +37,15 @@ type trackCopy struct {
 	run        *store.Run
 	limit      fetchLimit
 	name       string
-	sourceName string       // of the track in broadcast; "" = name
-	format     store.Format // for a track that has none yet
-	prove      bool         // the publisher has to show that this is the track that was recorded so far
-	heard      func()       // is called for each frame that is stored
-	storing    func() bool  // reports whether the recording has stored a frame of any track
-	generated  bool         // by the archive itself
-	returned   bool         // the run was off the air, so the groups since its last copy are not missing
-	twinned    bool         // the archive has twins, so it may have begun long after the broadcast
+	sourceName string           // of the track in broadcast; "" = name
+	format     store.Format     // for a track that has none yet
+	prove      bool             // the publisher has to show that this is the track that was recorded so far
+	heard      func()           // is called for each frame that is stored
+	storing    func() bool      // reports whether the recording has stored a frame of any track
+	opened     func() time.Time // see recording.opened; only event timelines need it
+	generated  bool             // by the archive itself
+	returned   bool             // the run was off the air, so the groups since its last copy are not missing
+	twinned    bool             // the archive has twins, so it may have begun long after the broadcast
 
 	floor  uint64 // no lower group is stored
 	frames *ordered.Reader
@@ -159,8 +161,12 @@ func (c *trackCopy) loop(ctx context.Context) error {
 	})
 	groups := groupStore{w: c.w, heard: c.heard, open: make(map[uint64]int)}
 	defer groups.leave()
+	filter, timeline := eventFilter{run: c.run, opened: c.opened}, catalog.IsEventTimeline(c.format)
 	for {
 		item, err := c.frames.Next(ctx)
+		if timeline && err == nil && len(item.Payload) > 0 {
+			item.Payload = filter.apply(ctx, item.Payload, c.w.Time(item.Timestamp))
+		}
 		if _, open := groups.open[item.Group]; err == nil && item.Kind != ordered.IsGap && !open {
 			err = context.Cause(ctx) // a copy that is stopped still stores what has arrived of its open groups
 		}

@@ -1,6 +1,7 @@
 package server
 
 import (
+	"cmp"
 	"encoding/json"
 	"fmt"
 	"slices"
@@ -10,6 +11,7 @@ import (
 	"time"
 
 	"github.com/moqmesh/moqmesh/archive/internal/conf"
+	"github.com/moqmesh/moqmesh/internal/controlapi/apitypes"
 	"github.com/moqmesh/moqmesh/internal/media/catalog"
 	"github.com/moqmesh/moqmesh/internal/media/events"
 	"github.com/moqmesh/moqmesh/internal/sidepath"
@@ -247,4 +249,46 @@ func TestBurstOfAPIEvents(t *testing.T) {
 		p.send(5 * time.Second)
 		expectList(t, "objects", r.apiEvents(r.only().Path), "2000 a", "4500 a b", "4500 c", "4500 d")
 	})
+}
+
+// A run that begins after its stream was made public is open to anybody, so it has no event from before. An earlier one has all.
+func TestPublicRunHasNoPrivateEvents(t *testing.T) {
+	for _, rehearsalDeleted := range []bool{false, true} {
+		synctest.Test(t, func(t *testing.T) {
+			r := newRig(t, onlyListedTracks)
+			open := func(at time.Time) {
+				r.told(map[string]apitypes.Owner{"cam": {ID: "st_1", Record: true, Opened: at}}, nil)
+			}
+			open(time.Time{})
+			p := r.publish("cam", "a", "r1")
+			api := r.publishEvents(p)
+			track, _ := p.dataTrack(events.Track)
+			own := events.NewWriter(track, events.EventType, 0)
+			p.listData(1, true, `{"events":{"eventType":"`+events.EventType+`"}}`)
+			send := func(id string, public bool) {
+				p.send(2 * time.Second)
+				for _, w := range []*events.Writer{api.Writer, own} {
+					record, err := events.Event{ID: id, Type: "bid", Run: "r1", Duration: time.Hour, Public: public && w != own}.Record(p.now())
+					check(t, err)
+					check(t, cmp.Or(w.Write(p.now(), record), w.EndGroup()))
+				}
+				p.send(2 * time.Second)
+			}
+			send("rehearsal", false)
+			open(time.Now())
+			send("welcome", true)
+			if rehearsalDeleted {
+				check(t, r.deleteRuns(t.Context(), r.store.All(), "anna"))
+			}
+			send("goal", true)
+			for _, track := range []string{events.APITrack, events.Track} {
+				stored := strings.Join(r.rewind(r.only().Path, track), "")
+				for id, want := range map[string]bool{"rehearsal": !rehearsalDeleted, "welcome": true, "goal": true} {
+					if got := strings.Contains(stored, id); got != want {
+						t.Errorf("the first run is deleted: %t; %s has %s: %t", rehearsalDeleted, track, id, got)
+					}
+				}
+			}
+		})
+	}
 }

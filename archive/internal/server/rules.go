@@ -74,6 +74,7 @@ func (r *rules) rule(broadcast string) (rule recorder.Rule, handedOver time.Time
 		}
 		if stream, ok := r.streams[path]; ok {
 			rule.Record, rule.Owner.ID, rule.Since = stream.Record, stream.ID, r.local(stream.Since)
+			rule.Opened = stream.Opened // not converted: the API compares it with the start of a run as it is
 			break
 		}
 	}

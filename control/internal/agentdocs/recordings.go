@@ -36,7 +36,7 @@ func (t *Snapshot) RecordingRules(has string, withOwners bool) apitypes.Recordin
 func (t *Snapshot) owners() *apitypes.Owners {
 	o := &apitypes.Owners{Rev: t.Revisions.Routes, Streams: make(map[string]apitypes.Owner, len(t.streams())), Handovers: make(map[string]apitypes.Handover)}
 	for _, r := range t.streams() {
-		o.Streams[token.Join(r.Scope, r.Namespace)] = apitypes.Owner{ID: r.Stream, Record: r.Record, Since: r.RecordSince}
+		o.Streams[token.Join(r.Scope, r.Namespace)] = apitypes.Owner{ID: r.Stream, Record: r.Record, Since: r.RecordSince, Opened: r.PublicSince}
 	}
 	for _, h := range t.Handovers {
 		o.Handovers[token.Join(h.Scope, h.Namespace)] = apitypes.Handover{At: h.At, Pending: h.Pending}

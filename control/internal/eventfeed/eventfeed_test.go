@@ -143,12 +143,13 @@ type viewer struct {
 
 func describe(id, run string, at time.Duration) string { return fmt.Sprint(id, " ", run, " ", at) }
 
-func (s *site) watch() *viewer {
-	v := new(viewer)
+func (s *site) watch() *viewer { return s.watchTrack(events.Track) }
+
+func (s *site) watchTrack(track string) *viewer {
+	v, url, path := new(viewer), s.relay+s.stream.Scope, sidepath.Events.Path(s.stream.Namespace)
 	background(s.t, func(ctx context.Context) {
 		for timing.Sleep(ctx, 10*time.Millisecond) == nil {
-			path := sidepath.Events.Path(s.stream.Namespace)
-			for f, err := range client.Subscribe(ctx, s.relay+s.stream.Scope, path, events.Track, nil) {
+			for f, err := range client.Subscribe(ctx, url, path, track, nil) {
 				if err != nil {
 					break // the API's next publisher is read anew
 				}
@@ -246,6 +247,28 @@ func TestEventIsPublishedShortlyBeforeItsFrame(t *testing.T) {
 	if ahead := hint.Time - source.time(); ahead > events.Lead {
 		t.Errorf("viewers have the event %v before its frame", ahead)
 	}
+}
+
+// The feeds are never told that the stream has been made public.
+func TestPublicTrackHasOnlyWhatWasPostedInPublic(t *testing.T) {
+	s := newSite(t)
+	s.encode("r1", time.Hour)
+	p, stop := s.instance()
+	all, public := s.watch(), s.watchTrack(events.PublicTrack)
+	rehearsal := s.mustSend(p, events.Event{ID: "rehearsal", Duration: time.Hour}, nil)
+	s.stream.Public = true
+	welcome := s.mustSend(p, events.Event{ID: "welcome", Duration: time.Hour}, nil)
+	if rehearsal.Public || !welcome.Public {
+		t.Errorf("the caller is told of %+v and %+v", rehearsal, welcome)
+	}
+	all.expect(t, rehearsal, welcome)
+	public.expect(t, welcome)
+
+	stop()
+	p, _ = s.instance()
+	next := s.mustSend(p, events.Event{ID: "next"}, nil)
+	public.expect(t, welcome, next)
+	s.watch().expect(t, rehearsal, welcome, next)
 }
 
 func TestRefusals(t *testing.T) {

@@ -103,7 +103,7 @@ func (f *feed) serveRun(ctx context.Context) error {
 	// The path is announced at once, so that readers have subscribed by the first event.
 	b := moq.NewBroadcast(f.cache, nil)
 	context.AfterFunc(connected, func() { b.Close(moq.ErrClosed) })
-	track, err := b.Create(events.Track, events.TrackInfo)
+	out, err := newTimelines(b)
 	if err != nil {
 		return err
 	}
@@ -117,7 +117,7 @@ func (f *feed) serveRun(ctx context.Context) error {
 		// Calls that have one of the last frames, also at other instances, are given the time to store their events.
 		return cmp.Or(f.clock.end(ctx), timing.Sleep(ctx, pollPeriod), ended)
 	})
-	work.Go(func() error { return f.publish(ctx, track, known) })
+	work.Go(func() error { return f.publish(ctx, out, known) })
 	return work.Wait()
 }
 
@@ -175,7 +175,7 @@ func awaitSource(ctx context.Context, relays *client.Relays, origin *moq.Origin,
 
 // publish writes the events of the run that the clock follows. known is the last frame before that run; zero = there
 // was none.
-func (f *feed) publish(ctx context.Context, track *moq.TrackWriter, known frameTime) error {
+func (f *feed) publish(ctx context.Context, out timelines, known frameTime) error {
 	first, err := f.clock.after(ctx, known)
 	if err != nil {
 		return err
@@ -184,28 +184,26 @@ func (f *feed) publish(ctx context.Context, track *moq.TrackWriter, known frameT
 		return err
 	}
 	f.previous = frameTime{}
-	// Group numbers start at the time, so that they grow across the publishers of the path.
-	writer := events.NewWriter(track, events.EventType, uint64(time.Now().UnixMilli()))
 	at := position{run: first.run, behind: true}
 	advance := time.NewTicker(advancePeriod)
 	defer advance.Stop()
 	for err == nil {
 		if at.behind {
-			err = f.write(ctx, writer, &at)
+			err = f.write(ctx, out, &at)
 		}
 		select {
 		case <-f.changed:
 			at.behind = true
 		case <-advance.C:
-			err = cmp.Or(err, f.writeDue(writer, &at), writer.Advance(f.clock.newest().media))
+			err = cmp.Or(err, f.writeDue(out, &at), out.advance(f.clock.newest().media))
 		case <-ctx.Done():
 			err = context.Cause(ctx)
 		}
 	}
 	if errors.Is(err, errRunEnded) {
-		err = cmp.Or(f.write(context.WithoutCancel(ctx), writer, &at), err)
+		err = cmp.Or(f.write(context.WithoutCancel(ctx), out, &at), err)
 	}
-	return cmp.Or(writer.EndGroup(), err)
+	return cmp.Or(out.endGroups(), err)
 }
 
 // position is how far the events of a run have been published.
@@ -238,7 +236,7 @@ func (f *feed) carryOver(ctx context.Context, first, previous frameTime) error {
 }
 
 // write reads the events after a position, moves it, and publishes those that are due. If the store is down, it stays behind.
-func (f *feed) write(ctx context.Context, writer *events.Writer, at *position) error {
+func (f *feed) write(ctx context.Context, out timelines, at *position) error {
 	reading, cancel := context.WithTimeout(ctx, storeTimeout)
 	defer cancel()
 	added, err := f.cfg.Store.TimedEvents().After(reading, f.stream.ID, at.run, at.sequence)
@@ -252,11 +250,11 @@ func (f *feed) write(ctx context.Context, writer *events.Writer, at *position) e
 		at.held, at.sequence = append(at.held, e), e.Sequence
 	}
 	at.behind = false
-	return f.writeDue(writer, at)
+	return f.writeDue(out, at)
 }
 
 // writeDue publishes the held events whose frame is near, as far as the window has room.
-func (f *feed) writeDue(writer *events.Writer, at *position) (err error) {
+func (f *feed) writeDue(out timelines, at *position) (err error) {
 	now := f.clock.newest().media
 	at.held = slices.DeleteFunc(at.held, func(e store.TimedEvent) bool {
 		if err != nil || e.Time > now+events.Lead {
@@ -265,7 +263,7 @@ func (f *feed) writeDue(writer *events.Writer, at *position) (err error) {
 		var record events.Record
 		record, err = e.Record(e.Time)
 		if err == nil && now-e.Time < e.Duration+2*events.Linger { // an event may be Linger old when it is added
-			err = writer.Write(now, record)
+			err = out.write(now, record, e.Public)
 		}
 		return err == nil
 	})

@@ -2,7 +2,8 @@
 //
 // While a stream has events, a feed keeps a session with its relays. It reads one of the stream's tracks to know the media
 // time, and publishes the stream's rows of the store at NAME/.events.hang. Since every feed publishes all rows, it does not
-// matter which instance's feed the relays choose.
+// matter which instance's feed the relays choose. A second track has only the rows that were posted in public, so no feed needs to
+// know when a stream is made public.
 package eventfeed
 
 import (
@@ -72,10 +73,11 @@ func New(cfg Config) *Publisher {
 }
 
 // Send adds an event to a live stream. at is its media time; nil = that of the next frame. placed is called with the event's
-// time and run, before it is saved.
+// time and run, before it is saved. The event keeps the access of v, which has to be as the store had it during the call.
 func (p *Publisher) Send(
 	ctx context.Context, v store.Stream, e events.Event, at *time.Duration, placed func(store.TimedEvent) error,
 ) error {
+	e.Public = v.Public
 	if _, err := e.Record(0); err != nil { // before anything is dialled
 		return err
 	}

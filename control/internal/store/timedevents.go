@@ -58,10 +58,10 @@ func (s TimedEvents) Add(ctx context.Context, now time.Time, e TimedEvent, size 
 		sequence = max(sequence+1, now.UnixMicro()) // which keeps it growing after the stream's rows have expired
 		ends := max(toMs(e.Due.Add(e.Duration)), toMs(now))
 		_, err = tx.ExecContext(ctx, `INSERT INTO timed_events
-				(stream, sequence, id, type, value, duration_ms, run, time_ms, due_ms, ends_ms, paid_ms, size)
-			VALUES ($1, $2, $3, $4, $5, $6, $7, $8, $9, $10, $11, $12)`,
+				(stream, sequence, id, type, value, duration_ms, run, time_ms, due_ms, ends_ms, paid_ms, size, public)
+			VALUES ($1, $2, $3, $4, $5, $6, $7, $8, $9, $10, $11, $12, $13)`,
 			e.Stream, sequence, e.ID, e.Type, string(e.Value), e.Duration.Milliseconds(), e.Run, e.Time.Milliseconds(),
-			toMs(e.Due), ends, paid, size)
+			toMs(e.Due), ends, paid, size, flag(e.Public))
 		return err
 	})
 }
@@ -74,11 +74,11 @@ func (s TimedEvents) After(ctx context.Context, stream, run string, sequence int
 	all, err := list(ctx, s.db.read, func(scan func(...any) error) (e TimedEvent, err error) {
 		var value string
 		var duration, at, due int64
-		err = scan(&e.Sequence, &e.ID, &e.Type, &value, &duration, &at, &due)
+		err = scan(&e.Sequence, &e.ID, &e.Type, &value, &duration, &at, &due, &e.Public)
 		e.Stream, e.Run, e.Value, e.Due = stream, run, []byte(value), fromMs(due)
 		e.Duration, e.Time = time.Duration(duration)*time.Millisecond, time.Duration(at)*time.Millisecond
 		return e, err
-	}, `SELECT sequence, id, type, value, duration_ms, time_ms, due_ms FROM timed_events
+	}, `SELECT sequence, id, type, value, duration_ms, time_ms, due_ms, public <> 0 FROM timed_events
 		WHERE stream = $1 AND run = $2 AND sequence > $3 ORDER BY sequence`, stream, run, sequence)
 	return all, explain("read events", err)
 }

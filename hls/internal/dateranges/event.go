@@ -7,6 +7,7 @@ package dateranges
 
 import (
 	"fmt"
+	"math"
 	"strings"
 	"time"
 
@@ -31,6 +32,8 @@ type Event struct {
 	arrived       time.Time
 	dated         bool
 	date          int64 // in Unix ms
+	posted        bool  // it came from the control API, which knows whether its stream was public
+	public        bool  // it was posted while its stream was public
 
 	attributes string // of an event that is no cue
 	section    string // of a cue, as a hexadecimal-sequence
@@ -71,6 +74,7 @@ func newEvent(track catalog.DataTrack, r events.Record, o Object) (e *Event, ok 
 		return e, ok
 	case track.EventType == events.EventType:
 		event, ok := r.Event()
+		e.posted, e.public = track.Name == events.APITrack, event.Public
 		e.attributes = describe(events.EventType, track.Name, event.Type, event.ID, string(event.Value))
 		return e, ok
 	}
@@ -132,3 +136,14 @@ func (e *Event) size() int {
 
 // announced returns the date at which the event was written.
 func (e *Event) announced() int64 { return e.date + (e.written - e.time).Milliseconds() }
+
+// sent returns the event's [playlist.DateRange.Sent]. One that was first seen after its time is a repeat.
+func (e *Event) sent() int64 {
+	switch {
+	case !e.posted:
+		return min(e.date, e.announced())
+	case e.public:
+		return math.MaxInt64
+	}
+	return 0
+}

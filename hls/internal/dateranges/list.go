@@ -186,7 +186,7 @@ func (b *breaks) end(in item, tags []playlist.DateRange) playlist.DateRange {
 	*b = slices.Delete(*b, found, found+1)
 	length := time.Duration(in.date-out.date) * time.Millisecond
 	tag := out.tag(length, end, "DURATION="+seconds(length), "SCTE35-IN="+in.section)
-	tag.Date, tag.Announced, tags[out.place].End = in.date, in.announced(), in.date
+	tag.Date, tag.Announced, tag.Sent, tags[out.place].End = in.date, in.announced(), in.sent(), in.date
 	return tag
 }
 
@@ -200,7 +200,7 @@ func (it item) tag(length time.Duration, attributes ...string) playlist.DateRang
 	text := fmt.Sprintf("ID=%q,START-DATE=%q,", id, playlist.FormatDate(it.date))
 	text += strings.Join(slices.DeleteFunc(attributes, func(a string) bool { return a == "" }), ",")
 	end := it.date + length.Milliseconds()
-	return playlist.DateRange{Attributes: text, Date: it.date, Announced: it.announced(), End: end}
+	return playlist.DateRange{Attributes: text, Date: it.date, Announced: it.announced(), End: end, Sent: it.sent()}
 }
 
 // planned returns the attribute with the duration of a cue; "" = it has none.

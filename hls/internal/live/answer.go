@@ -145,7 +145,7 @@ func (x *rendition) answer(
 ) (message.Response, error) {
 	switch {
 	case q.Kind == message.MediaPlaylistFile:
-		return x.AnswerPlaylist(ctx, q, query, x.annotateLocked)
+		return x.AnswerPlaylist(ctx, q, query, func(m *playlist.Media) { x.annotateLocked(m, q.Since) })
 	case x.stream.deleted(ctx, q.Run), q.Kind != message.InitFile && x.precedes(ctx, q):
 		return message.Response{}, message.ErrNotFound
 	case q.Kind == message.InitFile:
@@ -179,8 +179,8 @@ func (x *rendition) answerMedia(ctx context.Context, q message.Request, find seg
 	return message.Response{}, message.ErrNotFound
 }
 
-func (x *rendition) annotateLocked(m *playlist.Media) {
+func (x *rendition) annotateLocked(m *playlist.Media, since time.Time) {
 	st := x.stream
-	m.DateRanges = st.dateRangesLocked()
+	m.DateRanges = st.sentSinceLocked(st.dateRangesLocked(), m, since)
 	m.Reports = append(st.renditions.Reports(x.Rendition), st.transcodedReportsLocked(x.Field.Name)...)
 }

@@ -53,3 +53,34 @@ func (x *rendition) precedes(ctx context.Context, q message.Request) bool {
 	sequence, ok := x.locate(ctx, q)
 	return !ok || sequence < q.First
 }
+
+// opening is when a stream became public, by this server's clock and by the dates of its playlists. It is worked out once, so that
+// no date range comes and goes.
+type opening struct {
+	at   time.Time
+	date int64
+}
+
+// sentSinceLocked returns the date ranges of a playlist that were sent since a time; zero = all.
+func (st *Stream) sentSinceLocked(all []playlist.DateRange, m *playlist.Media, since time.Time) []playlist.DateRange {
+	if since.IsZero() {
+		return all
+	}
+	if !st.opened.at.Equal(since) {
+		st.opened = opening{since, dateAt(m, since)}
+	}
+	return slices.DeleteFunc(slices.Clone(all), func(r playlist.DateRange) bool { return r.Sent < st.opened.date })
+}
+
+// dateAt returns the date that a live playlist had reached at a time of this server's clock. It is late rather than early, and
+// positive.
+func dateAt(m *playlist.Media, at time.Time) int64 {
+	date := int64(1)
+	for _, s := range m.Segments { // the one that was delayed least decides
+		date = max(date, s.Date+(s.Duration+at.Sub(s.Completed)).Milliseconds())
+	}
+	if followed := m.Segments[len(m.Segments)-1].Completed.Sub(m.Segments[0].Completed); followed < m.Target {
+		date += m.Target.Milliseconds() // a stream that has just begun lists a segment up to that late
+	}
+	return date
+}

@@ -49,6 +49,7 @@ type Stream struct {
 
 	replays     map[string]time.Time // the paths at which it is recorded, and when they were last seen
 	inherited   []playlist.DateRange // were listed by the process that the stream was resumed from
+	opened      opening              // that the last anonymous viewer had
 	renditions  presentation.Renditions[*rendition]
 	transcoding transcoding
 }

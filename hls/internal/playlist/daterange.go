@@ -12,6 +12,8 @@ type DateRange struct {
 	// Date is when it takes effect, and Announced when its source sent it. It stays listed as long as media up to End
 	// is.
 	Date, Announced, End int64
+	// Sent decides who gets it in a live playlist: a viewer whose stream became public later does not. 0 = it was sent in private.
+	Sent int64
 }
 
 // ID returns the first attribute, which identifies the range.

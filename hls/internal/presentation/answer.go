@@ -59,7 +59,7 @@ func (x *Rendition) AnswerPlaylist(
 	if q.First >= m.Next() {
 		return message.Response{}, message.ErrNotFound
 	}
-	return d.Answer(&m, valid, x.document(variant{q.Run, q.File, d.Skip && q.Recorded, q.First}, annotate))
+	return d.Answer(&m, valid, x.document(variant{q.Run, q.File, d.Skip && q.Recorded, q.First, q.Since.UnixMilli()}, annotate))
 }
 
 // document returns the playlist as it is now.

@@ -41,6 +41,7 @@ type variant struct {
 	run, file string
 	delta     bool
 	first     uint64 // the lowest segment that it lists
+	since     int64  // when its viewers' stream became public, in Unix ms
 }
 
 const (

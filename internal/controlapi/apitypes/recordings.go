@@ -76,6 +76,7 @@ type Owner struct {
 	ID     string    `json:"id"`
 	Record bool      `json:"record,omitempty"`
 	Since  time.Time `json:"since,omitzero" doc:"when recording was switched on; absent = unknown"`
+	Opened time.Time `json:"opened,omitzero" doc:"when it was made public; absent = it is private, or has always been public"`
 }
 
 // Handover is the passing of a name to another owner.

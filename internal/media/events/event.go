@@ -43,6 +43,7 @@ type Event struct {
 	ID, Type string
 	Duration time.Duration   // in whole milliseconds; 0 = none
 	Run      string          // of the broadcast to which an event of the control API belongs
+	Public   bool            // it was posted to the control API while its stream was public
 	Value    json.RawMessage // nil = null
 }
 
@@ -52,6 +53,7 @@ type eventData struct {
 	Type     string          `json:"type"`
 	Duration int64           `json:"duration_ms,omitempty"`
 	Run      string          `json:"run,omitempty"`
+	Public   bool            `json:"public,omitempty"`
 	Value    json.RawMessage `json:"value"`
 }
 
@@ -74,7 +76,7 @@ func (e Event) record(at time.Duration, maxValue int) (Record, error) {
 	} else {
 		e.Value = nil
 	}
-	return newRecord(at, eventData{e.ID, e.Type, e.Duration.Milliseconds(), e.Run, e.Value})
+	return newRecord(at, eventData{e.ID, e.Type, e.Duration.Milliseconds(), e.Run, e.Public, e.Value})
 }
 
 func tooLarge(field string, size, limit int) error {
@@ -128,7 +130,7 @@ func (r Record) Event() (e Event, ok bool) {
 	if json.Unmarshal(r.Data, &d) != nil || d.Duration < 0 || d.Duration > MaxDuration.Milliseconds() {
 		return Event{}, false
 	}
-	e = Event{d.ID, d.Type, time.Duration(d.Duration) * time.Millisecond, d.Run, d.Value}
+	e = Event{d.ID, d.Type, time.Duration(d.Duration) * time.Millisecond, d.Run, d.Public, d.Value}
 	if e.check() != nil {
 		return Event{}, false
 	}

@@ -23,6 +23,10 @@ const (
 	SCTE35Track = "scte35"
 	// APITrack is the name under which a recording has the events of the control API.
 	APITrack = "events.api"
+	// PublicTrack is published beside the control API's Track, with only the events that were posted to a public stream.
+	PublicTrack = "events.public"
+	// OnceSuffix follows the name of a publisher's timeline in that of its copy without repeats. See [Writer.Once].
+	OnceSuffix = ".once"
 )
 
 // The event types of those tracks, as catalogs state them.

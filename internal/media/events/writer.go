@@ -1,6 +1,7 @@
 package events
 
 import (
+	"cmp"
 	"fmt"
 	"time"
 
@@ -26,12 +27,16 @@ const (
 type Writer struct {
 	// HoldBack keeps each record from viewers until [Lead] before its time. It counts against the limits of the window meanwhile.
 	HoldBack bool
+	// Once, if not nil, gets the same groups and objects without the records that they repeat. It is for viewers who must not
+	// have what was sent before some time. Set it first.
+	Once *moq.TrackWriter
 
 	track   *moq.TrackWriter
 	window  Window
 	objects int              // in the open group
 	next    uint64           // the number of the next group
 	group   *moq.GroupWriter // nil = none is open
+	copy    *moq.GroupWriter // the open group of Once; nil = there is none
 	now     time.Duration    // the latest time so far: timestamps never go back
 	began   time.Duration    // the time of the newest group
 	listed  bool             // the newest group has records
@@ -77,9 +82,10 @@ func (w *Writer) isEarly(r Record) bool {
 // publish writes a record that the window has.
 func (w *Writer) publish(r Record) error {
 	if w.group == nil {
-		return w.begin()
+		return w.begin(r)
 	}
-	return w.frame(Encode(r))
+	object := Encode(r)
+	return w.frame(object, object)
 }
 
 // release publishes the records that were held back and are due.
@@ -126,23 +132,39 @@ func (w *Writer) endOldGroup() error {
 	return w.EndGroup()
 }
 
-// begin starts a group with the window.
-func (w *Writer) begin() error {
+// begin starts a group with the window. fresh are the records of the window that no group has had.
+func (w *Writer) begin(fresh ...Record) error {
 	group, err := w.track.Group(w.next)
 	if err != nil {
 		return fmt.Errorf("write events: %w", err)
 	}
+	if w.Once != nil {
+		w.copy, err = w.Once.Group(w.next)
+		if err != nil {
+			group.Abort(err)
+			return fmt.Errorf("write events: %w", err)
+		}
+	}
 	records := w.window.Records()
 	w.group, w.next, w.began, w.listed = group, w.next+1, w.now, len(records) > 0
 	w.objects = 0
-	return w.frame(Encode(records...))
+	return w.frame(Encode(records...), Encode(fresh...))
 }
 
-func (w *Writer) frame(object []byte) error {
+// frame adds an object to the open group, and the same without repeats to its copy.
+func (w *Writer) frame(object, fresh []byte) error {
 	w.objects++
-	if err := w.group.WriteFrame(moq.Frame{Timestamp: uint64(w.now.Microseconds()), Payload: object}); err != nil {
+	at := uint64(w.now.Microseconds())
+	err := w.group.WriteFrame(moq.Frame{Timestamp: at, Payload: object})
+	if err == nil && w.copy != nil {
+		err = w.copy.WriteFrame(moq.Frame{Timestamp: at, Payload: fresh})
+	}
+	if err != nil {
 		w.group.Abort(err)
-		w.group = nil
+		if w.copy != nil {
+			w.copy.Abort(err)
+		}
+		w.group, w.copy = nil, nil
 		return fmt.Errorf("write events: %w", err)
 	}
 	return nil
@@ -150,12 +172,15 @@ func (w *Writer) frame(object []byte) error {
 
 // EndGroup ends the open group, if there is one.
 func (w *Writer) EndGroup() error {
-	group := w.group
-	if group == nil {
+	if w.group == nil {
 		return nil
 	}
-	w.group = nil
-	if err := group.Close(); err != nil {
+	err := w.group.Close()
+	if w.copy != nil {
+		err = cmp.Or(err, w.copy.Close())
+	}
+	w.group, w.copy = nil, nil
+	if err != nil {
 		return fmt.Errorf("write events: %w", err)
 	}
 	return nil
@@ -165,5 +190,8 @@ func (w *Writer) EndGroup() error {
 func (w *Writer) Close() error {
 	err := w.EndGroup()
 	w.track.Finish()
+	if w.Once != nil {
+		w.Once.Finish()
+	}
 	return err
 }

@@ -21,6 +21,9 @@ type Access struct {
 	Widened func() <-chan struct{}
 	// Since returns the time before which the peer gets no groups of a live track; zero = it gets all. nil is the same.
 	Since func(track string) time.Time
+	// Track returns the name of the track that the peer reads when it asks for one of the broadcast at an absolute path. Since is
+	// called with that name. nil = it reads what it asks for.
+	Track func(path string, b *moq.Broadcast, asked string) string
 	// NoPublish: we do not ask the peer for announcements. NoSubscribe: we refuse its requests.
 	NoPublish, NoSubscribe bool
 	// Reads, if not nil, is called whenever the peer requests content. If it refuses, it also ends
@@ -57,6 +60,9 @@ func (a Access) WithDefaults() Access {
 	}
 	if a.Since == nil {
 		a.Since = func(string) time.Time { return time.Time{} }
+	}
+	if a.Track == nil {
+		a.Track = func(_ string, _ *moq.Broadcast, asked string) string { return asked }
 	}
 	if a.Reads == nil {
 		a.Reads = func() bool { return true }

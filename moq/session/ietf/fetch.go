@@ -5,7 +5,6 @@ import (
 	"context"
 	"errors"
 
-	"github.com/moqmesh/moqmesh/moq"
 	"github.com/moqmesh/moqmesh/moq/session/internal/fetchrange"
 	"github.com/moqmesh/moqmesh/moq/session/internal/properties"
 	"github.com/moqmesh/moqmesh/moq/wire/moqt"
@@ -64,7 +63,7 @@ func (s *Session) fetchStandalone(ctx context.Context, m moqt.Fetch, p *fetchRep
 	}
 	path, _ := m.Track.Namespace.Path() // find has checked it
 	defer s.peer.Reading(path, revoke)()
-	key, part := moq.TrackKey{Suffix: suffix, Name: m.Track.Name}, spanOf(m.Range)
+	key, part := s.keyOf(m.Track, b, suffix), spanOf(m.Range)
 	single := part.from.Group == part.to.Group
 	if !relative(m.Range) && (single || !b.IsReplay()) {
 		p.reads(b)

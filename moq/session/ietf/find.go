@@ -100,8 +100,9 @@ func (s *Session) awaitTrack(ctx context.Context, track moqt.Track, wait time.Du
 	defer cancel()
 	if b, suffix, err := s.find(ctx, track.Namespace); err == nil {
 		var watching atomic.Bool
+		wanted := s.keyOf(track, b, suffix)
 		defer b.WatchTracks(func(key moq.TrackKey) {
-			if watching.Load() && key == (moq.TrackKey{Suffix: suffix, Name: track.Name}) {
+			if watching.Load() && key == wanted {
 				cancel()
 			}
 		})()
@@ -136,6 +137,12 @@ func (s *Session) find(ctx context.Context, ns moqt.TrackNamespace) (b *moq.Broa
 		return nil, "", moq.ErrGoingAway
 	}
 	return s.peer.Find(ctx, abs, s.reader())
+}
+
+// keyOf returns the track that the peer reads when it asks for one, for whose namespace find has returned b and suffix.
+func (s *Session) keyOf(track moqt.Track, b *moq.Broadcast, suffix string) moq.TrackKey {
+	path, _ := track.Namespace.Path() // find has checked it
+	return s.peer.Key(path, b, suffix, track.Name)
 }
 
 // pulling records that the peer pulls a namespace through us, if it is a relay. release ends that

@@ -139,7 +139,7 @@ func (u *subscription) publish(ctx context.Context) error {
 	if err != nil {
 		return err
 	}
-	key := moq.TrackKey{Suffix: suffix, Name: u.m.Track.Name}
+	key := s.keyOf(u.m.Track, b, suffix)
 	t, err := b.Hold(key)
 	if err != nil {
 		return err

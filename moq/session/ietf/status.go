@@ -3,7 +3,6 @@ package ietf
 import (
 	"context"
 
-	"github.com/moqmesh/moqmesh/moq"
 	"github.com/moqmesh/moqmesh/moq/wire/moqt"
 )
 
@@ -31,7 +30,7 @@ func (s *Session) status(ctx context.Context, m moqt.TrackStatus) (ok moqt.Reque
 	if err != nil {
 		return ok, err
 	}
-	t, err := b.Hold(moq.TrackKey{Suffix: suffix, Name: m.Track.Name})
+	t, err := b.Hold(s.keyOf(m.Track, b, suffix))
 	if err != nil {
 		return ok, err
 	}

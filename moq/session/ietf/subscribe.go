@@ -124,7 +124,7 @@ func (u *subscription) begin(ctx context.Context) error {
 	if !b.MayComeFrom(u.m.Params.Publisher) {
 		return moq.ErrUnroutable
 	}
-	key := moq.TrackKey{Suffix: suffix, Name: u.m.Track.Name}
+	key := u.s.keyOf(u.m.Track, b, suffix)
 	u.out = u.s.served(u.x.id())
 	next, relay := u.m.Params.NewGroup, u.s.relayOf(u.m.Params)
 	if next.OK && relay == 0 { // this opens the track at all publishers

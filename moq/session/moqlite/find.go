@@ -77,7 +77,7 @@ func (s *Session) hold(ctx context.Context, broadcast, track string) (*moq.Track
 	if err != nil {
 		return nil, err
 	}
-	return b.Hold(moq.TrackKey{Suffix: suffix, Name: s.trackName(track)})
+	return b.Hold(s.peer.Key(broadcast, b, suffix, s.trackName(track)))
 }
 
 // lookup is the broadcast that served a subscription or a request for track info.

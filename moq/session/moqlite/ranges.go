@@ -61,7 +61,7 @@ func (s *Session) sendRange(ctx context.Context, q *request, m rangeRequest, rep
 	}
 	defer s.peer.Reading(m.broadcast, func() { q.reject(moq.ErrUnroutable) })()
 	f := fetchrange.Fetch{Request: m.Request, Sink: reply, Timeout: s.peer.Limits.Request, Since: s.peer.Access.Since}
-	return f.Serve(ctx, b, moq.TrackKey{Suffix: suffix, Name: s.trackName(m.track)})
+	return f.Serve(ctx, b, s.peer.Key(m.broadcast, b, suffix, s.trackName(m.track)))
 }
 
 // rangeReply is the [fetchrange.Sink] of such a request.

@@ -102,7 +102,7 @@ func (s *Session) subscribe(ctx context.Context, q *request, m lite.Subscribe, v
 	if s.v < lite.V05 {
 		v.answers = lite.SubscribeOK{Preferences: lite.Preferences{Priority: m.Priority}}.Append(nil, s.v)
 	}
-	key := moq.TrackKey{Suffix: found.suffix, Name: s.trackName(m.Track)}
+	key := s.peer.Key(m.Broadcast, found.b, found.suffix, s.trackName(m.Track))
 	options := s.options(m.Preferences)
 	options.Relay = q.relay
 	options.Objects = q.objects && !found.b.IsReplay()

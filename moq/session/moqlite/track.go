@@ -62,7 +62,7 @@ func (s *Session) trackInfo(ctx context.Context, m lite.Track, relay uint64) (*m
 		if b == asked { // closed but still announced
 			return nil, moq.TrackInfo{}, refused
 		}
-		t, info, err := infoOf(ctx, b, moq.TrackKey{Suffix: found.suffix, Name: s.trackName(m.Name)}, relay)
+		t, info, err := infoOf(ctx, b, s.peer.Key(m.Broadcast, b, found.suffix, s.trackName(m.Name)), relay)
 		if err == nil && announced {
 			s.lookups.put(m.Broadcast, found, s.peer.Limits.Requests)
 		}

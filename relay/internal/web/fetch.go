@@ -8,6 +8,7 @@ import (
 	"strings"
 	"time"
 
+	"github.com/moqmesh/moqmesh/internal/rights"
 	"github.com/moqmesh/moqmesh/moq"
 	"github.com/moqmesh/moqmesh/moq/wire"
 )
@@ -20,7 +21,6 @@ type fetchRequest struct {
 	broadcast, track string
 	latest           bool
 	group            uint64
-	since            time.Time // the client gets no group that began earlier
 }
 
 func parseFetch(path, group string) (f fetchRequest, err error) {
@@ -61,7 +61,6 @@ func (r *Relay) serveFetch(w http.ResponseWriter, req *http.Request) {
 	ctx, responded := r.Sessions.Respond(ctx, g)
 	defer responded()
 	f.broadcast = g.Root // the authorizer may have changed it
-	f.since = g.Credential().GroupsSince(f.track)
 	if !readable(g, g.Root) || r.Closed(g) {
 		text(w, http.StatusForbidden, "not granted\n")
 		return
@@ -74,7 +73,7 @@ func (r *Relay) serveFetch(w http.ResponseWriter, req *http.Request) {
 	r.Log.Debug("fetching track", "broadcast", f.broadcast, "track", f.track)
 	waiting, cancel := context.WithTimeoutCause(ctx, fetchWait, moq.ErrTimeout)
 	defer cancel()
-	group, done, err := findGroup(waiting, r.Origin, f)
+	group, done, err := findGroup(waiting, r.Origin, f, g.Credential())
 	found()
 	if err != nil {
 		fetchFailed(w, err)
@@ -99,20 +98,21 @@ func fetchFailed(w http.ResponseWriter, err error) {
 }
 
 // findGroup waits for a route and then for the group's first bytes.
-func findGroup(ctx context.Context, origin *moq.Origin, f fetchRequest) (g *moq.GroupReader, done func(), err error) {
+func findGroup(ctx context.Context, origin *moq.Origin, f fetchRequest, by rights.Credential) (g *moq.GroupReader, done func(), err error) {
 	b, suffix, err := awaitRoute(ctx, origin, f.broadcast)
 	if err != nil {
 		return nil, nil, err
 	}
-	key := moq.TrackKey{Suffix: suffix, Name: f.track}
+	key := moq.TrackKey{Suffix: suffix, Name: by.LiveTrack(f.broadcast, b, f.track)}
+	since := by.GroupsSince(key.Name)
 	if f.latest {
-		return latestGroup(ctx, b, key, f.since)
+		return latestGroup(ctx, b, key, since)
 	}
 	t, err := b.Hold(key)
 	if err != nil {
 		return nil, nil, err
 	}
-	if t.Withholds(f.group, f.since) {
+	if t.Withholds(f.group, since) {
 		t.Drop()
 		return nil, nil, moq.ErrNotFound
 	}

@@ -2,6 +2,7 @@ import { TRACK_INFO } from "./datawriters.js";
 export type Carrier = {
     mediaTime: number | null;
     addDataTrack: (listed: import("../media/records.js").ListedTrack, info: typeof TRACK_INFO) => import("./datawriters.js").Track | undefined;
+    addUnlistedTrack: (name: string, info: typeof TRACK_INFO) => import("./datawriters.js").Track | undefined;
 };
 export type TimedEventInit = {
     type: string;
@@ -32,7 +33,8 @@ export type MessageSender = {
  * @typedef {object} Carrier
  * @property {number | null} mediaTime
  * @property {(listed: import("../media/records.js").ListedTrack, info: typeof TRACK_INFO) =>
- *   import("./datawriters.js").Track | undefined} addDataTrack */
+ *   import("./datawriters.js").Track | undefined} addDataTrack
+ * @property {(name: string, info: typeof TRACK_INFO) => import("./datawriters.js").Track | undefined} addUnlistedTrack */
 /** @typedef {object} TimedEventInit
  * @property {string} type
  * @property {unknown} [value] any JSON

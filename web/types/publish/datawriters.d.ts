@@ -23,8 +23,9 @@ export declare class MessageWriter {
 /** The first object of a group has all records that still apply, and each further one a new one (MSF, 8.3). */
 export declare class EventWriter {
     #private;
-    /** @param {Track} track */
-    constructor(track: Track);
+    /** @param {Track} track
+     * @param {Track} once gets the same groups without repeats, for viewers who must not have what was sent before some time */
+    constructor(track: Track, once: Track);
     /** An event whose id repeats one that still applies is left out. @param {number} now @param {OutgoingEvent} event */
     write(now: number, event: OutgoingEvent): void;
     /** Publishes what is due, repeats the records that still apply, and says once when there are none. Call it a few times a second.

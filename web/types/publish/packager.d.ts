@@ -37,6 +37,9 @@ export declare class Packager {
         timescale: number;
         priority: number;
     }): any;
+    /** Adds a track that no catalog lists.
+     * @param {string} name @param {typeof import("./datawriters.js").TRACK_INFO} info */
+    addUnlistedTrack(name: string, info: typeof import("./datawriters.js").TRACK_INFO): any;
     /** @param {Chunk} chunk in the order in which it is shown, too: encoders of live pictures look at none that follow */
     picture({ time, key, data }: Chunk): void;
     /** @param {Chunk} chunk */

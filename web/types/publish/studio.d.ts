@@ -19,6 +19,8 @@ export declare class Studio {
         timescale: number;
         priority: number;
     }): any;
+    /** @param {string} name @param {typeof import("./datawriters.js").TRACK_INFO} info */
+    addUnlistedTrack(name: string, info: typeof import("./datawriters.js").TRACK_INFO): any;
     /** Silence instead of sound: the track goes on. @param {boolean} muted */
     set muted(muted: boolean);
     /** Ends it, and lets go of the devices. */

@@ -266,6 +266,11 @@ func (p *Peer) Join(cost route.CostKind, routesTracks func() bool) *moq.Neighbou
 // Path returns the absolute path for one that the peer uses.
 func (p *Peer) Path(relative string) string { return wire.JoinPath(p.Access.Root, relative) }
 
+// Key returns the track that the peer reads when it asks for a name at a path of its own, where it has found b and suffix.
+func (p *Peer) Key(path string, b *moq.Broadcast, suffix, name string) moq.TrackKey {
+	return moq.TrackKey{Suffix: suffix, Name: p.Access.Track(p.Path(path), b, name)}
+}
+
 // Reader identifies the peer when it looks up routes. id is its hop id, or 0. allow reports which
 // absolute paths it may see.
 func (p *Peer) Reader(id uint64, allow func(path string) bool) moq.Reader {
