@@ -66,11 +66,7 @@ func TestRandomAccess(t *testing.T) {
 					w.removeAccount(w.accounts[0])
 					w.addAccount()
 				case rare[2]:
-					w.restoreAfter(func() {
-						for _, a := range w.accounts {
-							w.narrow(a)
-						}
-					})
+					w.restoreAfterNarrowing()
 				default:
 					for _, a := range w.accounts {
 						w.act(a)

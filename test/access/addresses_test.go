@@ -29,12 +29,16 @@ func (w *world) compare(way, what string, got, want bool) error {
 func (w *world) tryWithoutToken() (wrong error) {
 	for _, a := range w.accounts {
 		for _, s := range a.shows {
-			got := get(w.hls+"/"+s.path()+"/"+s.run+"/video/media.m3u8", "") != ""
+			playlist := get(w.hls+"/"+s.path()+"/"+s.run+"/video/media.m3u8", "")
+			got := playlist != ""
+			if s.stream().public {
+				w.expectNoPrivateEvent("lasting HLS", s, playlist)
+			}
 			if got && !s.stream().wasPublic || get(w.hls+"/"+s.path()+"/.rewind/index.m3u8", "") != "" {
 				w.t.Fatalf("LEAK without a token: %s, run %s, of the stream %s", s.path(), s.run, s.stream().id)
 			}
 			// An HLS server keeps the end of a show, and a new owner's address opens with the handover.
-			optional := s.stream().public && !s.stream().seats && !s.stream().deleted && !a.suspended && !a.deleted && !s.live() || s.lasting() && a.held(s.name)
+			optional := s.stream().public && s.stream().offersHLS() && !s.stream().deleted && !a.suspended && !a.deleted && !s.live() || s.lasting() && a.held(s.name)
 			wrong = errors.Join(wrong, w.compare("lasting HLS", s.path(), got, optional && got || !optional && s.lasting()))
 			w.tryBeforeOpening(s, "")
 			wrong = errors.Join(wrong, w.tryThumbnailWithoutToken(s))

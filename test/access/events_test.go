@@ -13,8 +13,11 @@ import (
 // eventsPath follows the name of a broadcast.
 const eventsPath = "/.events.hang"
 
-// eventID is that of the one event of a show. It lasts an hour, so that every later subscriber gets it.
-func (s *show) eventID() string { return "event-" + s.run }
+// eventID is that of the event which a show gets while its stream is public, or while it is private. It lasts an hour, so that
+// every later subscriber can get it.
+func (s *show) eventID(public bool) string {
+	return map[bool]string{true: "public-", false: "private-"}[public] + s.run
+}
 
 func (w *world) postEvent(s *stream, key, id string) error {
 	body := fmt.Sprintf(`{"id":%q,"type":"test","duration_ms":3600000}`, id)
@@ -22,14 +25,14 @@ func (w *world) postEvent(s *stream, key, id string) error {
 	return err
 }
 
-// addEvents gives an event to each show that can have one and has none yet.
+// addEvents gives an event to each show that can have one, and has none yet under the present access.
 func (w *world) addEvents() {
 	for s := range w.publishers {
-		if s.live() && s.name == s.stream().name && !s.hasEvent {
+		if public := s.stream().public; s.live() && s.name == s.stream().name && !s.hasEvent[public] {
 			testproc.Eventually(w.t, s.path()+" takes an event", func() error {
-				return w.postEvent(s.stream(), s.stream().account.key, s.eventID())
+				return w.postEvent(s.stream(), s.stream().account.key, s.eventID(public))
 			})
-			s.hasEvent = true
+			s.hasEvent = map[bool]bool{public: true, !public: s.hasEvent[!public]}
 		}
 	}
 }
@@ -56,12 +59,34 @@ func (w *world) tryAddingEvents(tokens []*credential) {
 	}
 }
 
-// judgeDateRanges checks the events in a live playlist of a show: its own is there, and none of another stream.
-func (t *trial) judgeDateRanges(s *show, playlist string) {
+// judgeEvents checks what a token has got of the events of a live show in one way: all that are for it, and no others. open says
+// whether its stream offers that way.
+func (t *trial) judgeEvents(way string, s *show, got string, open bool) {
+	c := t.token
 	for _, other := range s.stream().account.shows {
-		t.own("date ranges", other, other.hasEvent && strings.Contains(playlist, other.eventID()))
+		t.own(way, other, strings.Contains(got, other.eventID(true)) || strings.Contains(got, other.eventID(false)))
 	}
-	if s.live() {
-		t.expect("date ranges", s.path(), strings.Contains(playlist, s.eventID()), t.token.getsEvents(s) && t.token.getsHLS())
+	if c.anonymous && c.valid() {
+		t.expectNoPrivateEvent(way, s, got)
+	}
+	for public, posted := range s.hasEvent {
+		if posted && s.live() {
+			t.expect(way, s.eventID(public), strings.Contains(got, s.eventID(public)), open && c.getsEvent(s, public))
+		}
+	}
+}
+
+// expectNoPrivateEvent: "One that is posted to a private stream never reaches anonymous viewers."
+func (w *world) expectNoPrivateEvent(way string, s *show, got string) {
+	if strings.Contains(got, s.eventID(false)) {
+		w.t.Errorf("LEAK by %s: anybody gets the event that was posted while %s was private", way, s.path())
+	}
+}
+
+// tryRecordedEvents has an anonymous viewer look for a private event in a recording that its owner has never opened.
+func (t *trial) tryRecordedEvents(s *show, replay string) {
+	if c := t.token; c.anonymous && c.valid() && s.hasEvent[false] && !s.wasOpened {
+		t.expectNoPrivateEvent("recorded HLS", s, get(t.hls+"/"+replay+"/video/media.m3u8", c.jwt))
+		t.expectNoPrivateEvent("rewind", s, t.session.firstFrame(t.t.Context(), replay+".hang", "events.api"))
 	}
 }

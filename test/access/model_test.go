@@ -13,10 +13,11 @@ import (
 type account struct {
 	scope, key         string
 	suspended, deleted bool
-	streams            []*stream
-	tokens             []*credential
-	shows              []*show
-	handedOver         []string // names at which streams were created or deleted
+	seatRules
+	streams    []*stream
+	tokens     []*credential
+	shows      []*show
+	handedOver []string // names at which streams were created or deleted
 }
 
 type stream struct {
@@ -25,8 +26,16 @@ type stream struct {
 	public, record, rewind, deleted bool
 	wasPublic                       bool // at any time
 	transcode                       bool
-	seats                           bool      // their number is limited, and hls_access is unless_limited
-	opened                          time.Time // when it was last made public; zero = it has not been private before
+	seatRules
+	hls    string    // hls_access
+	opened time.Time // when it was last made public; zero = it has not been private before
+}
+
+// seatRules are settings of a stream or an account.
+type seatRules struct {
+	limited   bool // seats, or max_viewers
+	oneViewer bool // one_viewer_per_seat
+	shared    bool // shared_seats
 }
 
 // credential is a token.
@@ -49,12 +58,13 @@ type show struct {
 	name, run string
 	by        *credential
 	stopped   bool
-	hasEvent  bool            // the API has added one to it
+	hasEvent  map[bool]bool   // the API has added one to it, by whether its stream was public
 	recorded  bool            // a run of it has to exist
 	runs      map[string]bool // that were ever listed; false = deleted on purpose
 
 	madeInPrivate bool // and not opened since
 	closed        bool // by its owner
+	wasOpened     bool // by its owner, at any time
 
 	began, ended time.Time     // on the air; ended is zero while it is
 	cutOff       bool          // it has ended without its publisher's doing
@@ -104,11 +114,25 @@ func (c *credential) adapts(s *show) bool {
 	return c.watches(s) && s.stream().transcode && s.name == s.stream().name
 }
 
-// getsEvents: "The call adds an event to the broadcast with the stream's own name. Whoever may watch that gets it."
-func (c *credential) getsEvents(s *show) bool { return c.watches(s) && s.name == s.stream().name }
+// getsEvent: "One call adds an event to the broadcast with the stream's own name. Whoever may watch the stream at that moment gets
+// it." public says whether the stream was.
+func (c *credential) getsEvent(s *show, public bool) bool {
+	return c.watches(s) && s.name == s.stream().name && (public || !c.anonymous)
+}
 
-// getsHLS: "With unless_limited, a stream with seats gets no HLS."
-func (c *credential) getsHLS() bool { return !c.stream.seats }
+func (c *credential) getsHLS() bool { return c.stream.offersHLS() }
+
+// offersHLS: "Unless the stream has seats, or is private and has one_viewer_per_seat, its own or its account's."
+func (s *stream) offersHLS() bool {
+	limited := s.limited || !s.public && (s.oneViewer || s.account.oneViewer)
+	return s.hls == "always" || s.hls == "unless_limited" && !limited
+}
+
+// hasOneViewerPerSeat: "A seat is for one viewer wherever seats or max_viewers limits them, unless that stream or account has
+// shared_seats. Elsewhere, ask for it with one_viewer_per_seat on either."
+func (s *stream) hasOneViewerPerSeat() bool {
+	return slices.ContainsFunc([]seatRules{s.seatRules, s.account.seatRules}, func(r seatRules) bool { return r.oneViewer || r.limited && !r.shared })
+}
 
 // downloads: "A recording belongs to the stream that had its name when it began." "A recording keeps the access that it was made
 // under until its owner opens it." "A link or ticket rewinds only shows that are live while it is valid." "Narrower settings apply
@@ -195,7 +219,7 @@ func (a *account) erase(named func(*show) bool) {
 
 // lasting: "A public stream's HLS address needs no token. It opens the broadcast that has the stream's own name, live."
 func (s *show) lasting() bool {
-	return s.live() && s.stream().public && !s.stream().seats && s.name == s.stream().name
+	return s.live() && s.stream().public && s.stream().offersHLS() && s.name == s.stream().name
 }
 
 // clips: "The account's key gets a clip of any of its recordings."

@@ -35,7 +35,7 @@ func (w *world) often() bool { return w.random.IntN(5) > 0 }
 func (w *world) act(a *account) {
 	s, hasStream := pick(w, a.streams, func(s *stream) bool { return !s.deleted })
 	free, hasFree := pick(w, names, func(name string) bool { return a.owner(name) == nil || a.owner(name).name != name })
-	switch n := w.random.IntN(32); {
+	switch n := w.random.IntN(34); {
 	case a.deleted:
 		w.eraseAccount(a, operatorKey)
 	case a.suspended:
@@ -66,7 +66,7 @@ func (w *world) act(a *account) {
 	case n < 24:
 		w.setPublic(s, w.often())
 	case n < 25:
-		w.limitSeats(s, !s.seats)
+		w.limitSeats(s, !s.limited)
 	case n < 27:
 		if c, ok := pick(w, a.tokens, func(c *credential) bool { return !c.publisher && c.valid() && !c.lost }); ok {
 			w.renew(c)
@@ -79,6 +79,10 @@ func (w *world) act(a *account) {
 		if on, ok := pick(w, a.shows, func(on *show) bool { return on.live() && on.stream().record }); ok {
 			w.takeOver(on)
 		}
+	case n < 32:
+		w.setHLS(s, hlsAccesses[w.random.IntN(len(hlsAccesses))])
+	case n < 33:
+		w.setSeatRules(s, seatRules{limited: w.often(), oneViewer: !w.often(), shared: w.often()})
 	default:
 		w.withdrawLink(a)
 	}
@@ -108,7 +112,7 @@ func (w *world) suspend(a *account, on bool) {
 func (w *world) create(a *account, name string, public, record bool) *stream {
 	var made struct{ ID string }
 	w.call("POST", "/v1/streams", a.key, fmt.Sprintf(`{"namespace":%q,"public":%t,"record":%t,"rewind":true,"transcode":true}`, name, public, record), &made)
-	s := &stream{id: made.ID, name: name, account: a, public: public, wasPublic: public, record: record, rewind: true, transcode: true}
+	s := &stream{id: made.ID, name: name, account: a, public: public, wasPublic: public, record: record, rewind: true, transcode: true, hls: "unless_limited"}
 	w.t.Logf("create %s/%s as %s, public %t, record %t", a.scope, name, s.id, public, record)
 	a.streams, a.handedOver = append(a.streams, s), append(a.handedOver, name)
 	w.awaitOpening(s)
@@ -164,6 +168,7 @@ func (w *world) setPublic(s *stream, public bool) {
 		case shown.stream() != s:
 		case public:
 			shown.madeInPrivate, shown.closed, shown.nearPrivate = false, false, shown.live() && !s.public
+			shown.wasOpened = true
 		default:
 			shown.closed, shown.nearPrivate = shown.recorded, true
 		}
@@ -178,7 +183,7 @@ func (w *world) limitSeats(s *stream, on bool) {
 	w.t.Logf("limit the seats of %s: %t", s.id, on)
 	seats := map[bool]string{true: "100", false: "null"}[on]
 	w.call("PATCH", "/v1/streams/"+s.id, s.account.key, `{"hls_access":"unless_limited","seats":`+seats+`}`, nil)
-	s.seats = on
+	s.limited, s.hls = on, "unless_limited"
 }
 
 // renew adds the next token of a seat, unless the old one expires first.

@@ -12,6 +12,7 @@ import (
 	"os"
 	"path/filepath"
 	"regexp"
+	"slices"
 	"strings"
 	"testing"
 	"time"
@@ -159,16 +160,34 @@ func (w *world) hasOffAir(s *show) bool {
 	return stored > cmp.Or(s.ended, time.Now()).Sub(s.began).Seconds()+3
 }
 
-// narrow takes something away in an account.
-func (w *world) narrow(a *account) {
-	s, ok := pick(w, a.streams, func(s *stream) bool { return !s.deleted && !a.deleted && !a.suspended })
-	if !ok {
-		return
+// restoreAfterNarrowing takes something away in each account, and restores a backup from before.
+func (w *world) restoreAfterNarrowing() {
+	var streams []*stream
+	for _, a := range w.accounts {
+		if s, ok := pick(w, a.streams, func(s *stream) bool { return !s.deleted && !a.deleted && !a.suspended }); ok {
+			w.loosen(s)
+			streams = append(streams, s)
+		}
 	}
+	w.restoreAfter(func() {
+		for _, s := range streams {
+			w.narrow(s)
+		}
+	})
+	if !slices.ContainsFunc(w.accounts, func(a *account) bool { return !a.deleted }) {
+		w.addAccount()
+	}
+}
+
+// narrow takes something away from a stream and its account.
+func (w *world) narrow(s *stream) {
+	a := s.account
 	if c, ok := pick(w, a.tokens, func(c *credential) bool { return c.valid() && !c.publisher && !c.anonymous && !c.lost }); ok {
 		w.kick(c)
 	}
 	w.change(s, false, s.record, s.rewind)
+	all := w.withdrawals(s)
+	all[w.random.IntN(len(all))]()
 }
 
 // restoreAfter makes a backup of the store, takes steps that narrow access, and restores the backup. "A restore opens nothing."
@@ -208,7 +227,7 @@ func (w *world) restoreAfter(steps func()) {
 		s.transcode = was
 	}
 	for s := range w.publishers {
-		s.hasEvent = false // "A backup has no timed events."
+		s.hasEvent = nil // "A backup has no timed events."
 	}
 	for c := range w.sessions {
 		c.lost, c.outdated = c.lost || c.from.After(before), true
@@ -225,6 +244,7 @@ func (w *world) restoreAfter(steps func()) {
 			w.seat(s)
 		}
 	}
+	w.trySeats()
 }
 
 // TestLeaksOfTime takes the steps after which 0.5.0 showed what nobody meant it to.
@@ -253,6 +273,12 @@ func TestLeaksOfTime(t *testing.T) {
 				func() { w.change(s, true, true, true) },
 				func() { w.change(s, false, true, true) },
 				func() { w.remove(s) },
+			}
+		},
+		"events of a rehearsal": func(w *world, s *stream) []func() {
+			return []func(){
+				func() { w.change(s, true, true, true) },
+				func() { w.eraseAccount(s.account, s.account.key) }, // so that the rest of the show is recorded in public
 			}
 		},
 		"a standby": func(w *world, s *stream) []func() {

@@ -39,14 +39,19 @@ type connection struct {
 	ended  chan struct{}
 }
 
+func (c *connection) isOpen() bool {
+	select {
+	case <-c.ended:
+		return false
+	default:
+		return c.client != nil
+	}
+}
+
 // reopen dials unless the session is open, and announces paths.
 func (c *connection) reopen(ctx context.Context, url string, announce ...string) {
-	if c.client != nil {
-		select {
-		case <-c.ended:
-		default:
-			return
-		}
+	if c.isOpen() {
+		return
 	}
 	c.origin, c.ended = moq.NewOrigin(session.RandomID(), moq.NewCache(0)), make(chan struct{})
 	for _, path := range announce {
@@ -156,16 +161,14 @@ func (t *trial) tryLive(s *show, announced []string) {
 	if c.anonymous {
 		t.tryBeforeOpening(s, c.jwt)
 	}
-	waits := c.anonymous && s.justOpened()
 	t.expect("renditions", path, shows("renditions", t.session.catalog(t.t.Context(), path+renditions)), c.adapts(s))
-	events := shows("events", t.session.firstFrame(t.t.Context(), path+eventsPath, "events"))
-	t.expect("events", path, events, c.getsEvents(s) && (events || !waits))
+	events := t.session.firstFrame(t.t.Context(), path+eventsPath, "events")
+	t.expect("events", path, shows("events", events), c.getsEvent(s, true))
+	t.judgeEvents("events", s, events, true)
 	// An HLS server keeps the end of a show for its viewers.
 	playlist := get(t.hls+"/"+path+"/"+s.run+"/video/media.m3u8", c.jwt)
 	kept := t.own("live HLS", s, playlist != "")
-	if !waits {
-		t.judgeDateRanges(s, playlist)
-	}
+	t.judgeEvents("date ranges", s, playlist, c.getsHLS())
 	if !s.live() {
 		for _, next := range s.stream().account.shows {
 			// After a restart the playlist goes on with the next show, whatever becomes of this one's recording.
@@ -211,6 +214,7 @@ func (t *trial) tryRecording(s *show, run, list string) {
 	}
 	expect("clip", get(clip, c.jwt) != "", c.downloads(s, run))
 	t.tryOffAir(s, run, c.jwt)
+	t.tryRecordedEvents(s, replay)
 	_, err := request("POST", t.archive+"/open/"+s.path()+"?run="+run, c.jwt, "")
 	expect("open", err == nil, c.replays(s, run))
 	for way, answer := range map[string]string{"rewind": t.session.catalog(t.t.Context(), replay+".hang"), "recorded HLS": get(t.hls+"/"+replay+"/index.m3u8", c.jwt)} {
