@@ -108,6 +108,9 @@ func (s gate) admit(called call) func(huma.Context, func(huma.Context)) {
 	return func(ctx huma.Context, next func(huma.Context)) {
 		r, _ := humago.Unwrap(ctx)
 		c, err := s.identify(r, called)
+		if known := s.docs.Snapshot(); err == nil && known != nil && known.Unconfirmed && called.forToken() {
+			err = store.ErrUnconfirmed // for operators too, since a new relay would not take the token
+		}
 		if err == nil && c.scope != "" && who != viewerToken {
 			httpserve.Claim(r, c.scope)
 			err = s.limits.AllowCall(c.scope, called.isFrequent())
@@ -221,6 +224,9 @@ func (s gate) tokenHolder(key string, publishers bool) (c caller, err error) {
 	}
 	if err != nil || claims.ID == "" || len(claims.Publish) > 0 && !publishers || tokenid.IsClip(claims.ID) {
 		return c, access.ErrDenied
+	}
+	if t.Unconfirmed {
+		return c, store.ErrUnconfirmed
 	}
 	if t.IsSuspended(scope) {
 		return c, errSuspended

@@ -178,6 +178,7 @@ func (s *Server) register(api huma.API) {
 	add(s, api, call{method: "GET", path: "/v1/fleet/tree", who: operatorKey, name: "tree", summary: "Show the planned tree of a stream, with its cost and delays"}, relays.tree)
 	add(s, api, call{method: "GET", path: "/v1/costs", who: operatorKey, name: "costs", summary: "Show what the traffic of regions and links has cost, and each account's share"}, s.costs.costs)
 	add(s, api, call{method: "GET", path: "/v1/playback", who: operatorKey, name: "playback", summary: "Show what players report in each region: time to the first frame, and stalls"}, s.players.playbackFigures)
+	add(s, api, call{method: "POST", path: "/v1/fleet/confirm", who: operatorKey, name: "confirm-restore", summary: "After a restore, let keys and tokens count, and make the streams public that were"}, relays.confirmRestore)
 	add(s, api, call{method: "POST", path: "/v1/fleet/{node}/cordon", who: operatorKey, role: Operate, name: "cordon", summary: "Close a relay to new viewers, or reopen it"}, relays.cordon)
 	add(s, api, call{method: "POST", path: "/v1/fleet/alerts/test", who: operatorKey, role: Operate, name: "test-alert", summary: "Send a test alert to every channel"}, relays.testAlert)
 	add(s, api, call{method: "POST", path: "/v1/fleet/alerts/{name}/acknowledge", who: operatorKey, role: Operate, name: "acknowledge", summary: "Stop the reminders of what goes on"}, relays.acknowledge)

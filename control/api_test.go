@@ -251,6 +251,7 @@ func TestOpenAPI(t *testing.T) {
 		"POST /v1/archives/{id}/report",
 		"POST /v1/fleet/alerts/test",
 		"POST /v1/fleet/alerts/{name}/acknowledge",
+		"POST /v1/fleet/confirm",
 		"POST /v1/fleet/evidence",
 		"POST /v1/fleet/heartbeat",
 		"POST /v1/fleet/poll",

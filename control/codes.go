@@ -24,6 +24,7 @@ const (
 	codeExists        code = "exists"
 	codeLimit         code = "limit"
 	codeSuspended     code = "suspended"
+	codeUnconfirmed   code = "restore_unconfirmed"
 	codeSeatEnded     code = "seat_ended"
 	codeSeatUnknown   code = "seat_unknown"
 	codeCrowded       code = "waiting_room_full"

@@ -113,7 +113,7 @@ func (w *conditionWatcher) exchange(ctx context.Context) error {
 	return err
 }
 
-// followStreams looks for streams that wait for confirmation, and for live ones that no transcoder can take, until ctx ends.
+// followStreams looks for a restore that waits for confirmation, and for live streams that no transcoder can take, until ctx ends.
 func (w *conditionWatcher) followStreams(ctx context.Context) error {
 	s := w.services
 	for range timing.Ticks(ctx, hostPeriod) {

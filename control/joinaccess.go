@@ -31,6 +31,8 @@ func (s gate) member(key string) (c caller, err error) {
 		return c, access.ErrDenied
 	case c.member.Removed:
 		return c, errRemoved
+	case known.Unconfirmed:
+		return c, store.ErrUnconfirmed
 	}
 	return c, nil
 }
@@ -38,7 +40,7 @@ func (s gate) member(key string) (c caller, err error) {
 // isMemberToken reports whether a node token is that of the member at a URL.
 func (s gate) isMemberToken(url, nodeToken string) bool {
 	known := s.docs.Snapshot()
-	return known != nil && slices.ContainsFunc(known.Members, func(m store.Member) bool {
+	return known != nil && !known.Unconfirmed && slices.ContainsFunc(known.Members, func(m store.Member) bool {
 		return !m.Removed && strings.TrimRight(m.URL, "/") == strings.TrimRight(url, "/") &&
 			subtle.ConstantTimeCompare([]byte(apitypes.NodeToken(m.SecretHash, m.URL)), []byte(nodeToken)) == 1
 	})

@@ -31,6 +31,8 @@ type metrics struct {
 	storeErrors  prometheus.Counter
 	usageIgnored prometheus.Counter
 
+	withdrawalsForgotten prometheus.Counter
+
 	evidenceRefused *prometheus.CounterVec
 
 	webhookAttempts, webhookFailures prometheus.Counter
@@ -48,6 +50,9 @@ func newMetrics() *metrics {
 		storeErrors:     prometheus.NewCounter(prometheus.CounterOpts{Name: prefix + "store_errors_total", Help: "Calls that failed because of the store."}),
 		webhookAttempts: prometheus.NewCounter(prometheus.CounterOpts{Name: prefix + "webhook_attempts_total", Help: "Attempts to deliver an event to the webhook of an account."}),
 		webhookFailures: prometheus.NewCounter(prometheus.CounterOpts{Name: prefix + "webhook_failures_total", Help: "Attempts to deliver an event to the webhook of an account that failed."}),
+		withdrawalsForgotten: prometheus.NewCounter(prometheus.CounterOpts{
+			Name: prefix + "withdrawals_forgotten_total", Help: "Withdrawals that were dropped at the limit, so that a restore of an earlier backup cannot apply them again.",
+		}),
 		usageIgnored: prometheus.NewCounter(prometheus.CounterOpts{
 			Name: prefix + "usage_ignored_total", Help: "Reports of sessions that were not counted: older than usage_keep, beyond the open sessions of one relay, or beyond what a removed relay may add."}),
 		evidenceRefused: prometheus.NewCounterVec(prometheus.CounterOpts{
@@ -61,7 +66,7 @@ func newMetrics() *metrics {
 	for _, t := range fleet.AlertTypes {
 		m.alerts.WithLabelValues(string(t))
 	}
-	m.registry.MustRegister(m.calls, m.seconds, m.alerts, m.limited, m.storeErrors, m.usageIgnored, m.evidenceRefused, m.webhookAttempts, m.webhookFailures, info)
+	m.registry.MustRegister(m.calls, m.seconds, m.alerts, m.limited, m.storeErrors, m.usageIgnored, m.withdrawalsForgotten, m.evidenceRefused, m.webhookAttempts, m.webhookFailures, info)
 	return m
 }
 

@@ -159,6 +159,7 @@ func TestAuditTrail(t *testing.T) {
 	do("DELETE", stream+"/recordings", bertsKey, "")
 	do("DELETE", at+"/recordings", carlsKey, "")
 	do("DELETE", "/v1/archives/one", carlsKey, "")
+	do("POST", "/v1/fleet/confirm", carlsKey, "")
 	i.joinAs(i.applicant("south", "a.example")).want(200)
 	do("PATCH", "/v1/prices/south", carlsKey, `{"viewers":0.01}`)
 	do("DELETE", "/v1/prices/south", carlsKey, "")

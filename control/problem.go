@@ -113,6 +113,9 @@ func (s explainer) explain(err error) *Problem {
 	case errors.Is(err, errSuspended): // a 4xx would make players give up, and they would not be back when the account is
 		p = problem(http.StatusServiceUnavailable, errSuspended.Error()).as(codeSuspended)
 		p.retry = 30
+	case errors.Is(err, store.ErrUnconfirmed):
+		p = problem(http.StatusServiceUnavailable, store.ErrUnconfirmed.Error()).as(codeUnconfirmed)
+		p.retry = 2
 	case errors.Is(err, access.ErrDenied):
 		p = problem(http.StatusUnauthorized, "the credential for this call is missing or wrong")
 	case errors.Is(err, errTooMany), errors.Is(err, errWrongKeys), errors.Is(err, limits.ErrCalls):

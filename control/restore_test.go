@@ -5,12 +5,16 @@ import (
 	"encoding/json"
 	"errors"
 	"path/filepath"
+	"slices"
 	"strings"
 	"testing"
 	"time"
 
 	"github.com/moqmesh/moqmesh/control/heartbeat"
 	"github.com/moqmesh/moqmesh/control/internal/store"
+	"github.com/moqmesh/moqmesh/control/internal/webhook"
+	"github.com/moqmesh/moqmesh/internal/condition"
+	"github.com/moqmesh/moqmesh/internal/controlapi/apitypes"
 	"github.com/moqmesh/moqmesh/internal/fleet"
 )
 
@@ -27,6 +31,12 @@ func restored(t *testing.T, backup []byte) (at string) {
 		t.Fatal(err)
 	}
 	return at
+}
+
+// confirmRestore returns the streams that are public again.
+func (i *instance) confirmRestore() []string {
+	i.t.Helper()
+	return read[ConfirmationBody](i.call("POST", "/v1/fleet/confirm", testOperator, "").want(200)).Streams
 }
 
 // TestAfterARestore: what clients experience that were added after the backup, as described in docs/tasks/fleet.md.
@@ -54,14 +64,14 @@ func TestAfterARestore(t *testing.T) {
 
 	cfg.Store = restored(t, backup.Bytes())
 	i = start(t, cfg)
-	admit(stream).want(404) // nothing says that it has stayed public
-	i.call("PATCH", "/v1/streams/"+stream, key, `{"public":true}`).want(200)
+	admit(stream).want(503) // nothing says that it has stayed public
+	i.confirmRestore()
 	lost := i.call("POST", "/v1/tokens/refresh", after.Token, "").want(401)
 	if !strings.Contains(lost.body, "take another one") || lost.header.Get("WWW-Authenticate") != "Bearer" {
 		t.Errorf("a viewer who came later is told %s %v", lost.body, lost.header)
 	}
 	admit(stream).want(200)
-	i.call("POST", "/v1/tokens/refresh", before.Token, "").want(200) // the kick is lost
+	i.call("POST", "/v1/tokens/refresh", before.Token, "").want(200) // the operator has not repeated the kick
 	i.call("GET", "/v1/streams", newKey, "").want(401)
 	admit(newStream).want(404)
 	i.call("DELETE", "/v1/tokens/"+publisher, key, "").want(404)
@@ -121,11 +131,76 @@ func TestRestoreClosesTokensOfLostStreams(t *testing.T) {
 
 	cfg.Store = restored(t, backup.Bytes())
 	i = start(t, cfg)
+	i.confirmRestore()
 	file := i.scopeFile(heartbeat.Beat{Node: "n", Seq: 1})
 	valid[issue(i.stream(key, `{"namespace":"new"}`))] = true
 	for jwt, want := range valid {
 		if claims, _, err := file.Verify(time.Now(), jwt); (err == nil) != want {
 			t.Errorf("%v: %v, want valid: %t", claims.Subscribe, err, want)
 		}
+	}
+}
+
+// The fleet has no public stream, and no archive says what was withdrawn.
+func TestNoCredentialCountsUntilARestoreIsConfirmed(t *testing.T) {
+	cfg := fleetSettings(t)
+	i := start(t, cfg)
+	scope, key := i.account()
+	cam := read[Stream](i.call("POST", "/v1/streams", key, `{"namespace":"cam","with_key":true}`).want(201))
+	ticket, member := i.issue("viewer", key, cam.ID, "").Token, i.applicant("south", "edge.south.example")
+	i.joinAs(member).want(200)
+	hook := i.addWebhook(key, "https://hooks.test/").ID
+	var backup bytes.Buffer
+	if err := i.s.store.Backup(t.Context(), time.Now(), &backup); err != nil {
+		t.Fatal(err)
+	}
+	written := i.scopeFile(heartbeat.Beat{Node: "west-edge1", Seq: 1}).Rev
+	i.stop()
+
+	cfg.Store = restored(t, backup.Bytes())
+	i = start(t, cfg)
+	if err := i.s.store.Webhooks().Send(t.Context(), hook, webhook.Event{ID: "e", Scope: scope, Body: "{}"}); err != nil {
+		t.Fatal(err)
+	}
+	if due, err := i.s.store.Webhooks().Due(t.Context()); err != nil || len(due) > 0 {
+		t.Errorf("events are sent to %v, %v", due, err)
+	}
+	if err := i.s.store.Webhooks().Remove(t.Context(), hook); err != nil {
+		t.Fatal(err)
+	}
+	for seq, confirmed := range []bool{false, true} {
+		for name, got := range map[string]answer{
+			"account's key":         i.call("GET", "/v1/streams", key, ""),
+			"stream key":            i.call("POST", "/v1/tokens/ingest", cam.Key, ""),
+			"operator's new ticket": i.call("POST", "/v1/tokens/viewer", testOperator, `{"stream":"`+cam.ID+`"}`),
+			"ticket":                i.call("POST", "/v1/tokens/refresh", ticket, ""),
+			"relay's key":           i.call("POST", "/v1/members/check-in", member.Key, `{"url":"`+member.URL+`"}`),
+		} {
+			if waits := got.status == 503 && read[Problem](got).Code == apitypes.RestoreUnconfirmed; waits == confirmed || confirmed && got.status != 200 {
+				t.Errorf("confirmed: %t, and the %s gets %d %s", confirmed, name, got.status, got.body)
+			}
+		}
+		i.call("GET", "/v1/streams", key+"x", "").want(401)
+		if i.accepted(ticket) != confirmed {
+			t.Errorf("confirmed: %t, and a new relay does the opposite with the ticket", confirmed)
+		}
+		replaced := map[string]bool{"relay": i.beat(heartbeat.Beat{Node: "west-edge1", Seq: uint64(seq + 2), ScopeRev: written}).Scope != nil}
+		for _, kind := range []string{apitypes.HLSService, apitypes.ArchiveService} {
+			state := i.pollAs(kind, apitypes.ServicePoll{WantsScopeFile: true, Report: apitypes.ServiceReport{Kind: kind, ScopeRev: &written}})
+			replaced[kind] = state.ScopeFile != nil
+			if kind == apitypes.ArchiveService && state.Rev == "" {
+				t.Error("an archive gets no state, and so will never report")
+			}
+		}
+		for who, is := range replaced {
+			if is != confirmed {
+				t.Errorf("confirmed: %t, and the scope file of a running %s is replaced: %t", confirmed, who, is)
+			}
+		}
+		i.s.conditions.noteUnconfirmed()
+		if raised := slices.ContainsFunc(i.fleetOverview().Conditions, func(c fleet.Raised) bool { return c.Code == condition.RestoreUnconfirmed }); raised == confirmed {
+			t.Errorf("confirmed: %t, and the condition is raised: %t", confirmed, raised)
+		}
+		i.confirmRestore()
 	}
 }

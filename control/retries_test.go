@@ -28,7 +28,7 @@ type creation struct {
 }
 
 // createNothing are the calls that take an Idempotency-Key and add nothing to the store.
-var createNothing = []string{"acknowledge", "cordon", "test-alert"}
+var createNothing = []string{"acknowledge", "confirm-restore", "cordon", "test-alert"}
 
 // needLiveStream are the calls whose retries and audit TestTimedEvents of test/up tries, with a real relay.
 var needLiveStream = []string{"add-event"}

@@ -19,7 +19,7 @@ type scopeFileReply struct{ Body heartbeat.Document }
 func (s agentAPI) scopeFile(_ context.Context, in *scopeFileRequest) (*scopeFileReply, error) {
 	d := s.docs.Snapshot().ScopeFile(in.Body.Rev)
 	if d == nil {
-		return nil, problem(http.StatusServiceUnavailable, "the store has not been read yet, or knows no accounts")
+		return nil, problem(http.StatusServiceUnavailable, "the store has not been read yet, knows no accounts, or waits for the confirmation of a restore")
 	}
 	return &scopeFileReply{*d}, nil
 }

@@ -88,7 +88,9 @@ type playRequest struct {
 
 func (s viewerAPI) play(ctx context.Context, in *playRequest) (*seated, error) {
 	v, err := s.store.Stream(ctx, in.ID)
-	if err == nil && !v.Public {
+	if err == nil && v.Unconfirmed { // a 404 would make players give up
+		err = store.ErrUnconfirmed
+	} else if err == nil && !v.Public {
 		err = store.ErrNotFound
 	}
 	if err != nil {

@@ -12,6 +12,7 @@ import (
 
 	"github.com/moqmesh/moqmesh/control/internal/agentdocs"
 	"github.com/moqmesh/moqmesh/control/internal/services"
+	"github.com/moqmesh/moqmesh/control/internal/store"
 	"github.com/moqmesh/moqmesh/internal/controlapi/apitypes"
 )
 
@@ -108,7 +109,11 @@ func (s *serviceAPI) stateFor(p apitypes.ServicePoll) apitypes.ServiceState {
 	if known.Empty() && p.HasAccounts {
 		return apitypes.ServiceState{Warning: errStoreEmpty.Error()}
 	}
-	kind := p.Report.Kind
+	// An unconfirmed store knows less than the one that wrote a service's scope file. But an archive reports only once it has a state.
+	kind, keepsOwn := p.Report.Kind, known.Unconfirmed && *cmp.Or(p.Report.ScopeRev, new(uint64)) != 0
+	if keepsOwn && kind != apitypes.ArchiveService {
+		return apitypes.ServiceState{Warning: store.ErrUnconfirmed.Error()}
+	}
 	limits := s.limitsFor(kind, known)
 	newest := stateRevision{known.Revisions.Scope, known.Revisions.Routes, limitsChecksum(kind, limits, known)}
 	newScopes := !hasAny || has.scope != newest.scope
@@ -116,7 +121,7 @@ func (s *serviceAPI) stateFor(p apitypes.ServicePoll) apitypes.ServiceState {
 	newLimits := !hasAny || has.limits != newest.limits
 
 	state := apitypes.ServiceState{Rev: newest.String()}
-	if p.WantsScopeFile && newScopes {
+	if p.WantsScopeFile && newScopes && !keepsOwn {
 		state.ScopeFile = known.ScopeFileContent()
 	}
 	if newLimits {

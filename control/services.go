@@ -110,9 +110,9 @@ func (s *serviceAPI) sync(ctx context.Context) error {
 	return s.readTokensLocked(ctx, now, saved)
 }
 
-// compareRules notes which services are behind the store. None is behind an empty one, since they are told to keep what they have.
+// compareRules notes which services are behind the store. None is behind an empty or unconfirmed one, since they are told to keep what they have.
 func (s *serviceAPI) compareRules(now time.Time, known *agentdocs.Snapshot) {
-	if known.Empty() {
+	if known.Empty() || known.Unconfirmed {
 		s.registry.ForgetLag()
 		return
 	}

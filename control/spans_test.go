@@ -295,12 +295,16 @@ func TestRestoreOpensNothing(t *testing.T) {
 		a.report(i, private)
 		a.report(i)
 		complete := a == archive
-		if v := read[Stream](i.call("GET", "/v1/streams/"+staying, key, "")); public(closing.ID) || public(staying) != complete || v.Unconfirmed == complete {
+		if v := read[Stream](i.call("GET", "/v1/streams/"+staying, testOperator, "")); public(closing.ID) || public(staying) != complete || v.Unconfirmed == complete {
 			t.Errorf("with a copy that is %s, the closed stream is public: %t, and the other is %+v", name, public(closing.ID), v)
 		}
 		if complete && (i.call("POST", "/v1/tokens/ingest", closing.Key, "").status != 401 || i.accepted(kicked.Token) || i.accepted(anonymous.Token)) {
 			t.Error("a withdrawn key or token works again")
 		}
+		if works := i.call("GET", "/v1/streams", key, "").status == 200; works != complete {
+			t.Errorf("with a copy that is %s, the account's key works: %t", name, works)
+		}
+		i.confirmRestore()
 		i.call("PATCH", "/v1/streams/"+closing.ID, key, `{"public":true}`).want(200)
 		g := i.grant(read[Descriptor](i.call("POST", "/v1/play/"+closing.ID+"/admit", "", "").want(200)).Token)
 		if g.MaySubscribe(replay.Path(cam, "private")) || !g.MaySubscribe(replay.Path(cam, "public")) {
@@ -325,6 +329,7 @@ func TestShowThatWasLiveInTheBackupIsNotLiveAfterIt(t *testing.T) {
 	eventually(t, "the next second has begun", func() bool { return time.Now().Unix() > backedUp.Unix() })
 	cfg.Store = restored(t, backup.Bytes())
 	i = start(t, cfg)
+	i.confirmRestore()
 	guest := i.issue("viewer", key, stream, "").Token
 	if i.grant(guest).MaySubscribe(replay.Path(cam, "night")) {
 		t.Error("a new ticket rewinds it before the archive has reported")

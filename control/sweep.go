@@ -111,6 +111,11 @@ func (s *Server) prune(ctx context.Context, now time.Time) error {
 	if err := s.store.OnAir().Prune(ctx, agreed); err != nil {
 		return err
 	}
+	forgotten, err := s.store.ForgetWithdrawals(ctx, agreed, store.MaxWithdrawals)
+	if err != nil {
+		return err
+	}
+	s.metrics.withdrawalsForgotten.Add(float64(forgotten))
 	return s.store.Prune(ctx, agreed, agreed.Add(-s.cfg.UsageKeep))
 }
 

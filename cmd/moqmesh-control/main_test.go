@@ -60,7 +60,7 @@ func TestCommands(t *testing.T) {
 		{"revoke-keys --store " + at("a"), 0, "", ""},
 		{"backup " + at("copy") + " --store " + at("a"), 0, "", ""},
 		{"backup " + at("copy") + " --store " + at("a"), 1, "", at("copy") + " exists, and no backup is overwritten"},
-		{"restore " + at("copy") + " --store " + at("b"), 0, "withdrawn keys and tokens work again", ""},
+		{"restore " + at("copy") + " --store " + at("b"), 0, "no key or token of an account works", ""},
 		{"restore " + at("copy") + " --store " + at("b"), 1, "", "not empty"},
 		{"restore " + at("key") + " --store " + at("c"), 1, "", "not a backup"},
 		{"restore " + at("utf16") + " --store " + at("c"), 1, "", "saved as UTF-16"},

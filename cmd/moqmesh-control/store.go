@@ -121,7 +121,7 @@ func restore(ctx context.Context, p program, file string, flags []string) error 
 
 const restored = `The store is as it was when the backup was made: accounts, streams, keys and usage that were added since then are gone.
 An archive that has kept its folder or bucket tells the API what was withdrawn or closed since then, and that is applied again.
-Until then public streams are private. Without such an archive, withdrawn keys and tokens work again: repeat the
+Until then no key or token of an account works, and no stream is public. Without such an archive, repeat the
 changes that the API's log has a line "change" for, and revoke-keys if you ran it. Then run "moqmesh fleet confirm".
 The tokens of the streams that are gone end too. With more than 25,000 streams, that takes revoke-keys.
 `

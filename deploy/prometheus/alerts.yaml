@@ -249,11 +249,11 @@ groups:
         annotations:
           summary: "{{ or $labels.node $labels.region \"fleet\" }}: live streams should be transcoded, and no transcoder can take them"
           description: "Start a transcoder, or add one if all are full. moqmesh up runs one if ffmpeg is installed. Until then viewers get only what encoders send."
-      - alert: ConditionStreamsUnconfirmed
-        expr: max without (instance) (moqmesh_control_conditions{code="streams.unconfirmed"}) > 0
+      - alert: ConditionRestoreUnconfirmed
+        expr: max without (instance) (moqmesh_control_conditions{code="restore.unconfirmed"}) > 0
         annotations:
-          summary: "{{ or $labels.node $labels.region \"fleet\" }}: streams that were public are private since a restore, because nothing says whether they were closed after the backup"
-          description: "Start the archive with the folder or bucket that it had. If that does not help, make private what has to be, and run moqmesh fleet confirm."
+          summary: "{{ or $labels.node $labels.region \"fleet\" }}: keys, tokens or public streams do not work since a restore, because nothing says which were closed after the backup"
+          description: "Start the archive with the folder or bucket that it had. If that does not help, repeat the withdrawals that were made after the backup, and run moqmesh fleet confirm."
       - alert: ConditionShortageBegan
         expr: max without (instance) (moqmesh_control_conditions{code="shortage.began"}) > 0
         annotations:

@@ -24,7 +24,7 @@ const (
 	PublisherGone      Code = "publisher.gone"
 	RecordingMissing   Code = "recording.missing"
 	TranscodeMissing   Code = "transcode.missing"
-	StreamsUnconfirmed Code = "streams.unconfirmed"
+	RestoreUnconfirmed Code = "restore.unconfirmed"
 	Shortage           Code = "shortage.began"
 )
 
@@ -203,9 +203,9 @@ var Kinds = []Kind{
 		Advice:  "Start a transcoder, or add one if all are full. moqmesh up runs one if ffmpeg is installed. Until then viewers get only what encoders send.",
 	},
 	{
-		Code: StreamsUnconfirmed, Severity: Critical,
-		Summary: "streams that were public are private since a restore, because nothing says whether they were closed after the backup",
-		Advice:  "Start the archive with the folder or bucket that it had. If that does not help, make private what has to be, and run moqmesh fleet confirm.",
+		Code: RestoreUnconfirmed, Severity: Critical,
+		Summary: "keys, tokens or public streams do not work since a restore, because nothing says which were closed after the backup",
+		Advice:  "Start the archive with the folder or bucket that it had. If that does not help, repeat the withdrawals that were made after the backup, and run moqmesh fleet confirm.",
 	},
 	{
 		Code: Shortage, end: "shortage.ended", Severity: Warning,

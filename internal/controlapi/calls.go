@@ -57,7 +57,7 @@ func (a *Client) ScopeOf(ctx context.Context, account string) (string, error) {
 		return account, nil
 	}
 	if strings.HasPrefix(a.Key, "ak_") {
-		return "", Problem{http.StatusUnauthorized, "only an operator's key can look up the name of an account: give its scope (tn_…)"}
+		return "", Problem{Status: http.StatusUnauthorized, Detail: "only an operator's key can look up the name of an account: give its scope (tn_…)"}
 	}
 	all, err := a.Accounts(ctx)
 	if err != nil {
@@ -66,7 +66,7 @@ func (a *Client) ScopeOf(ctx context.Context, account string) (string, error) {
 	scopes := ScopesOf(all, account)
 	switch len(scopes) {
 	case 0:
-		return "", Problem{http.StatusNotFound, fmt.Sprintf("no account is called %q", account)}
+		return "", Problem{Status: http.StatusNotFound, Detail: fmt.Sprintf("no account is called %q", account)}
 	case 1:
 		return scopes[0], nil
 	}

@@ -59,7 +59,7 @@ func (a *Client) Ask(ctx context.Context, method, path, body string, v any) ([]b
 func (a *Client) Post(ctx context.Context, path string, body []byte, timeout time.Duration) ([]byte, error) {
 	status, doc, err := a.exchange(ctx, request{method: http.MethodPost, path: path, body: body, repeatable: true}, timeout)
 	if err == nil && status != http.StatusOK {
-		err = Problem{status, http.StatusText(status)}
+		err = Problem{Status: status, Detail: http.StatusText(status)}
 	}
 	if errors.As(err, new(Problem)) {
 		return nil, fmt.Errorf("status %d: %w", status, err)
@@ -114,7 +114,10 @@ func (a *Client) exchange(ctx context.Context, q request, timeout time.Duration)
 		detail := fmt.Sprintf("%s redirects to %s: use the control API's own URL", a.Base.Host, redact(target))
 		return status, nil, newProblem(status, detail, key)
 	case status/100 != 2:
-		return status, nil, newProblem(status, detailOf(status, doc), key)
+		code, detail := reasonOf(status, doc)
+		refusal := newProblem(status, detail, key)
+		refusal.Code = code
+		return status, nil, refusal
 	case err != nil:
 		return status, nil, fmt.Errorf("read the answer of %s: %w", a.Base.Host, err)
 	case len(doc) > limit:
@@ -172,6 +175,7 @@ func redact(u *url.URL) string {
 // Problem is how the API says what is wrong.
 type Problem struct {
 	Status int
+	Code   string // for programs; "" = the answer has none
 	Detail string
 }
 
@@ -182,22 +186,22 @@ func newProblem(status int, detail, key string) Problem {
 	if len(key) >= text.MinKey {
 		detail = strings.ReplaceAll(detail, key, "…")
 	}
-	return Problem{status, strings.ToValidUTF8(detail[:min(len(detail), maxDetail)], "")}
+	return Problem{Status: status, Detail: strings.ToValidUTF8(detail[:min(len(detail), maxDetail)], "")}
 }
 
-// detailOf returns the reason in a problem document (RFC 9457).
-func detailOf(status int, doc []byte) string {
+// reasonOf returns the code and the text of a problem document (RFC 9457).
+func reasonOf(status int, doc []byte) (code, detail string) {
 	var v struct {
-		Detail string
-		Errors []string
+		Code, Detail string
+		Errors       []string
 	}
 	_ = json.Unmarshal(doc, &v) // a proxy may answer anything
-	detail := cmp.Or(v.Detail, http.StatusText(status))
+	detail = cmp.Or(v.Detail, http.StatusText(status))
 	if len(v.Errors) > 0 {
 		detail += ": " + strings.Join(v.Errors, "; ")
 	}
 	if status == http.StatusNotFound && detail == "no such call" || strings.Contains(detail, "unexpected property") {
 		detail += " (the API may be older than this program)"
 	}
-	return detail
+	return v.Code, detail
 }

@@ -79,7 +79,7 @@ func (r StreamResource) WatchLink(ctx context.Context, subject string, valid tim
 	case err != nil:
 		return WatchLink{}, err
 	case seat.Token == "":
-		return WatchLink{}, Problem{http.StatusConflict, apitypes.NoSeatForLink}
+		return WatchLink{}, Problem{Status: http.StatusConflict, Detail: apitypes.NoSeatForLink}
 	case seat.Watch == "":
 		seat.Watch = r.WatchPage(seat.Token)
 	}

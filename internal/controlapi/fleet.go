@@ -18,6 +18,16 @@ func (a *Client) Cordon(ctx context.Context, node string, on bool) error {
 	return err
 }
 
+// ConfirmRestore lets the keys and tokens of a restored store count, and returns the paths of the streams that are public again.
+func (a *Client) ConfirmRestore(ctx context.Context) ([]string, error) {
+	var answer struct{ Streams []string }
+	doc, err := a.Send(ctx, http.MethodPost, "/v1/fleet/confirm", Fields{})
+	if err == nil {
+		err = json.Unmarshal(doc, &answer)
+	}
+	return answer.Streams, err
+}
+
 // Kick closes a token.
 func (a *Client) Kick(ctx context.Context, tokenID string) error {
 	return a.do(ctx, http.MethodDelete, "/v1/tokens/"+url.PathEscape(tokenID))

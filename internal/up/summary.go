@@ -120,7 +120,7 @@ func (s *Summary) addStream(ctx context.Context, api *controlapi.Client, saved s
 	var seat struct{ Token string }
 	link := controlapi.Fields{"stream": stream.ID, "subject": linkViewer, "ttl_s": linkLife.Seconds(), "ends_at": time.Now().Add(linkLife).Unix()}
 	_, err = api.Change(ctx, http.MethodPost, "/v1/tokens/viewer", link, &seat)
-	if statusOf(err) != 0 {
+	if refusal, ok := errors.AsType[controlapi.Problem](err); ok && refusal.Code != apitypes.RestoreUnconfirmed { // which is worth waiting for
 		s.note("There is no link to watch: " + err.Error() + ".")
 		return nil
 	}

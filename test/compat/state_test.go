@@ -56,7 +56,7 @@ func TestReleasedStateFolders(t *testing.T) {
 				testproc.Run(t, "tar", exec.Command(testproc.Tool(t, "tar"), "-xzf", archive, "-C", folder))
 				secrets := readSecrets(t, folder)
 				folder = prepare(t, folder)
-				expectReleasedState(t, golden.JSON[releasedState](t, filepath.Join(dir, "expected.json")), startUp(t, folder))
+				expectReleasedState(t, golden.JSON[releasedState](t, filepath.Join(dir, "expected.json")), startUp(t, folder, way != "as it is"))
 				now := readSecrets(t, folder)
 				for name, content := range secrets {
 					if now[name] != content {
@@ -151,10 +151,13 @@ func expectReleasedState(t *testing.T, then releasedState, output string) {
 }
 
 // startUp runs "moqmesh up" on a state folder, and returns the file with its summary.
-func startUp(t *testing.T, folder string) (output string) {
+func startUp(t *testing.T, folder string, restored bool) (output string) {
 	t.Helper()
 	server, output := testproc.ToFile(t, "up", exec.Command(testproc.Program(t, "moqmesh"), "up", "--json",
 		"--state", folder, "--port", testproc.FreePort(t), "--rtmp-port", testproc.FreePort(t)))
+	if restored {
+		testproc.ConfirmRestore(t, folder)
+	}
 	printed := func(context.Context) bool { return json.Valid([]byte(golden.Read(t, output))) }
 	if err := server.Await(t.Context(), testproc.Timeout, printed); err != nil {
 		t.Fatal(err)

@@ -24,6 +24,8 @@ import (
 	"github.com/moqmesh/moqmesh/internal/test/tests3"
 	"github.com/moqmesh/moqmesh/internal/test/testtool"
 	"github.com/moqmesh/moqmesh/internal/up/state"
+	"github.com/moqmesh/moqmesh/relay/admin"
+	"github.com/moqmesh/moqmesh/token"
 )
 
 // lose ends a machine as a power cut does, and deletes its folder. It returns a machine with another, empty one.
@@ -44,6 +46,27 @@ func (m *upMachine) lose(t *testing.T) *upMachine {
 		t.Fatal(err)
 	}
 	return newUpMachine(t)
+}
+
+// confirmRestore returns once the relay has read a scope file with accounts.
+func (m *upMachine) confirmRestore(t *testing.T) {
+	t.Helper()
+	testproc.ConfirmRestore(t, m.dir)
+	folder := state.Folder(m.dir)
+	_, address, _ := strings.Cut(golden.Read(t, m.dir+"/run/meter.toml"), "url = 'http://")
+	address, _, _ = strings.Cut(address, "'")
+	relay := admin.Client{URL: "http://" + address, Key: func() string { return strings.TrimSpace(golden.Read(t, folder.Path(state.AdminKey))) }}
+	testproc.Eventually(t, "the relay knows the account", func() error {
+		content, _ := os.ReadFile(folder.Path(state.ScopeFile("relay"))) // a missing file is not parsed
+		file, err := token.ParseScopeFile(content)
+		if err != nil {
+			return err
+		}
+		if loaded, err := relay.State(t.Context()); len(file.Scopes) == 0 || loaded.ScopeRev < file.Rev {
+			return cmp.Or(err, testproc.ErrNotYet)
+		}
+		return nil
+	})
 }
 
 // awaitGrowth waits until a viewer has got more frames into its file.
@@ -95,7 +118,18 @@ func TestBackupOnTheAir(t *testing.T) {
 	restore := m.command(t, "restore", "-")
 	restore.Stdin = bytes.NewReader(whole)
 	testproc.Run(t, "restore", restore)
-	m.start(t, "up")
+	if files, _ := filepath.Glob(filepath.Join(m.dir, state.ScopeFile("*"))); len(files) > 0 {
+		t.Errorf("relays would start with %v, which knows of no later withdrawal", files)
+	}
+	m.launch(t, "up")
+	testproc.Eventually(t, "the server says what it waits for", func() error {
+		if !strings.Contains(golden.Read(t, m.LogPath), "will keep trying: the store was restored") {
+			return testproc.ErrNotYet
+		}
+		return nil
+	})
+	m.confirmRestore(t)
+	m.awaitSummary(t)
 	if m.Ingest != first.Ingest || m.OperatorKey != first.OperatorKey || m.AccountKey != first.AccountKey {
 		t.Errorf("before the loss %+v, and after it %+v", first, m.Summary)
 	}
@@ -111,7 +145,9 @@ func TestBackupOnTheAir(t *testing.T) {
 	if out := testproc.Run(t, "restore", m.command(t, "restore", small)); !bytes.Contains(out, []byte("has no recordings")) {
 		t.Errorf("the restore said %s", out)
 	}
-	m.start(t, "up")
+	m.launch(t, "up")
+	testproc.ConfirmRestore(t, m.dir)
+	m.awaitSummary(t)
 	testproc.Eventually(t, "the API lists no recordings that are gone", func() error {
 		all, err := m.api(m.AccountKey).Recordings(t.Context(), "", m.Stream)
 		if len(all) > 0 {
@@ -262,6 +298,11 @@ func TestRestoreAfterPostgresIsLost(t *testing.T) {
 			t.Fatalf("the restore lacks %q:\n%s", want, out)
 		}
 	}
+	testproc.Eventually(t, "the API has read the restored store", func() error { // the archive's copy may be older than the backup
+		_, _, err := m.api(m.OperatorKey).Stream(m.Stream).Get(t.Context())
+		return err
+	})
+	m.confirmRestore(t)
 	awaitServed(t, m.API+"v1/health")
 	m.stream(t)
 	testproc.Run(t, "with the old link", m.watchAt(t, m.Relay, "--count", "10"))

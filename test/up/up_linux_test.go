@@ -62,6 +62,11 @@ func (m *upMachine) launch(t *testing.T, args ...string) {
 func (m *upMachine) start(t *testing.T, args ...string) {
 	t.Helper()
 	m.launch(t, args...)
+	m.awaitSummary(t)
+}
+
+func (m *upMachine) awaitSummary(t *testing.T) {
+	t.Helper()
 	printed := func(context.Context) bool { return json.Unmarshal([]byte(golden.Read(t, m.output)), &m.Summary) == nil }
 	if err := m.Await(t.Context(), 2*time.Minute, printed); err != nil {
 		t.Fatal(err)

@@ -287,7 +287,7 @@ func loseMachine(y *year) {
 	y.newDisk()
 	y.monitor.noteRestore()
 	y.run("restore", last.file)
-	if now := y.start(); now.OperatorKey != y.first.OperatorKey || now.Ingest != y.first.Ingest {
+	if now := y.start(func() { testproc.ConfirmRestore(y.t, string(*y.folder.Load())) }); now.OperatorKey != y.first.OperatorKey || now.Ingest != y.first.Ingest {
 		y.Error("the restored server prints other keys or addresses")
 	}
 }

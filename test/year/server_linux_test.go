@@ -167,10 +167,13 @@ func (s *server) run(args ...string) string {
 	return strings.TrimSpace(string(testproc.Run(s.t, args[0], s.command(args...))))
 }
 
-func (s *server) start() (summary up.Summary) {
+func (s *server) start(meanwhile ...func()) (summary up.Summary) {
 	s.t.Helper()
 	var output string
 	s.process, output = testproc.ToFile(s.t, "up", s.command("up", "--json"))
+	for _, do := range meanwhile {
+		do()
+	}
 	printed := func(context.Context) bool { return json.Unmarshal([]byte(golden.Read(s.t, output)), &summary) == nil }
 	if err := s.process.Await(s.t.Context(), testproc.Timeout, printed); err != nil {
 		s.t.Fatal(err)

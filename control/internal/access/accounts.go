@@ -2,7 +2,6 @@ package access
 
 import (
 	"context"
-	"crypto/subtle"
 	"errors"
 	"strings"
 
@@ -18,18 +17,8 @@ func Account(ctx context.Context, in *store.Store, key string) (scope, id string
 	if !ok {
 		return "", "", ErrDenied
 	}
-	a, err := in.Account(ctx, scope)
-	if errors.Is(err, store.ErrNotFound) {
-		return "", "", ErrDenied
-	}
-	if err != nil {
-		return "", "", err
-	}
-	if subtle.ConstantTimeCompare([]byte(a.SecretHash), []byte(Hash(key))) == 1 {
-		return scope, store.FirstKey, nil
-	}
 	id, err = in.AccountKeyID(ctx, scope, Hash(key))
-	if err == nil && id == "" {
+	if errors.Is(err, store.ErrNotFound) {
 		err = ErrDenied
 	}
 	return scope, id, err

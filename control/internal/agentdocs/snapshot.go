@@ -97,6 +97,9 @@ func newAccountDocs(v store.Shared, streams *streamDocs, closedShare int) (*acco
 	if active.Members, err = memberKeys(v.Members); err != nil {
 		return nil, err
 	}
+	if v.Unconfirmed {
+		active = token.ScopeFile{Rev: file.Rev}
+	}
 	content, err := active.Encode()
 	if err != nil {
 		return nil, err
@@ -146,17 +149,17 @@ type Written struct {
 // behind reports whether an agent with revision has needs the newest one.
 func (h Written) behind(has, newest uint64) bool { return has < newest || has > newest && h.settled }
 
-// scopeFor returns the scope file for an agent; nil = it needs none, or this is not the store that its accounts come
-// from.
+// scopeFor returns the scope file for an agent; nil = it needs none, or keeps its own: this is not the store that its accounts come
+// from, or the store is unconfirmed, and so knows less than the one that wrote the agent's file.
 func (t *Snapshot) scopeFor(has Written) *heartbeat.Document {
-	if t == nil || !has.behind(has.scope, t.scope.Rev) || t.Foreign(has) {
+	if t == nil || !has.behind(has.scope, t.scope.Rev) || t.Foreign(has) || t.Unconfirmed && has.scope != 0 {
 		return nil
 	}
 	return t.scope
 }
 
 // ScopeFile returns the scope file for an agent that sends no heartbeats, and has the revision rev. If that is the newest, the
-// document has no content. It is nil if this is not the store that the agent's accounts come from.
+// document has no content. It is nil if the agent is to keep its own.
 func (t *Snapshot) ScopeFile(rev uint64) *heartbeat.Document {
 	if t != nil && t.scope.Rev == rev {
 		return &heartbeat.Document{Rev: rev}

@@ -62,11 +62,14 @@ func (s accountTables) AccountKeys(ctx context.Context, scope string) ([]Account
 	return append(all, more...), explain("list account keys", err)
 }
 
-// AccountKeyID returns the id of an account's key, other than its first, that has this hash; "" = there is none.
+// AccountKeyID returns the id of an account's key that has this hash, or ErrNotFound or ErrUnconfirmed.
 func (s accountTables) AccountKeyID(ctx context.Context, scope, secretHash string) (id string, err error) {
-	err = s.read.QueryRowContext(ctx, `SELECT id FROM account_keys WHERE secret_hash = $1 AND scope = $2`, secretHash, scope).Scan(&id)
-	if errors.Is(err, sql.ErrNoRows) {
-		return "", nil
+	var held bool
+	err = s.read.QueryRowContext(ctx, `SELECT id, `+isUnconfirmed+` FROM (
+		SELECT '`+FirstKey+`' AS id FROM accounts WHERE scope = $2 AND secret_hash = $1
+		UNION ALL SELECT id FROM account_keys WHERE secret_hash = $1 AND scope = $2) AS found`, secretHash, scope).Scan(&id, &held)
+	if held {
+		return "", ErrUnconfirmed
 	}
 	return id, explain("read account key", err)
 }

@@ -21,9 +21,9 @@ func testAccountKeys(t *testing.T, s *Store) {
 	if got, err := s.AccountKeys(t.Context(), "tn_a"); err != nil || !cmp.Equal(got, want) {
 		t.Errorf("AccountKeys = %v, %s", err, cmp.Diff(want, got))
 	}
-	for scope, want := range map[string]bool{"tn_a": true, "tn_b": false} {
-		if has, err := s.AccountKeyID(t.Context(), scope, "j"); err != nil || (has == "key_a") != want {
-			t.Errorf("%s has the key of tn_a: %v, %v", scope, has, err)
+	for key, want := range map[[2]string]string{{"tn_a", "j"}: "key_a", {"tn_a", "h"}: FirstKey, {"tn_b", "j"}: ""} {
+		if id, err := s.AccountKeyID(t.Context(), key[0], key[1]); id != want || errors.Is(err, ErrNotFound) != (want == "") {
+			t.Errorf("the key %v has the id %q, %v; want %q", key, id, err, want)
 		}
 	}
 	for _, id := range []string{FirstKey, "key_a"} {

@@ -14,7 +14,7 @@ import (
 )
 
 // reapplyMissing applies the withdrawals of a report that the store lacks, and returns them. Once an archive has given back all up
-// to a time after the backup, the held streams that none of them concerns are public again, unless some of their account's are forgotten.
+// to a time after the backup, the store is confirmed.
 func (s *Store) reapplyMissing(
 	ctx context.Context, now time.Time, r apitypes.WithdrawalReport, newKey func(time.Time) (SigningKey, error),
 ) (missing []apitypes.Withdrawal, err error) {
@@ -33,14 +33,7 @@ func (s *Store) reapplyMissing(
 	if !waiting || r.Synced <= backup {
 		return missing, explain("read withdrawals", err)
 	}
-	return missing, s.change(ctx, "release public streams", func(tx *sql.Tx) error {
-		released, err := affected(tx.ExecContext(ctx, `UPDATE streams SET public = 1, unconfirmed = 0, private_ms = NULL
-			WHERE unconfirmed <> 0 AND scope NOT IN (SELECT scope FROM withdrawals WHERE kind = $1 AND at_ms > $2)`, forgotten, backup))
-		if err != nil || released == 0 {
-			return err
-		}
-		return reviseStreams(ctx, tx, now)
-	})
+	return missing, s.confirmByArchive(ctx, now, backup)
 }
 
 // missingWithdrawals returns those among some that the store has never had.

@@ -47,6 +47,8 @@ type Shared struct {
 	Handovers []ownership.Handover
 	Members   []Member  // in the order in which they joined
 	Restored  time.Time // from a backup; zero = never
+	// Unconfirmed: keys and tokens may have been withdrawn since that backup, so none counts.
+	Unconfirmed bool
 
 	// RouteEdits are the streams that have changed since Routes was made, in the same order. One without an id is deleted.
 	RouteEdits []Route
@@ -157,7 +159,7 @@ func (v *Shared) readScopes(ctx context.Context, q querier, last Shared) (err er
 		return err
 	}
 	var restored sql.Null[int64]
-	if err := q.QueryRowContext(ctx, `SELECT MAX(value) * 1000 FROM revisions WHERE name = 'restored'`).Scan(&restored); err != nil {
+	if err := q.QueryRowContext(ctx, `SELECT MAX(value) * 1000, `+isUnconfirmed+` FROM revisions WHERE name = 'restored'`).Scan(&restored, &v.Unconfirmed); err != nil {
 		return err
 	}
 	v.Restored = timeOrZero(restored)

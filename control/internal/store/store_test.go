@@ -128,7 +128,7 @@ func testBackup(t *testing.T, from, to *Store) {
 	if got.Revisions.Scope <= want.Revisions.Scope || got.Revisions.Routes <= want.Revisions.Routes {
 		t.Errorf("revisions %+v became %+v: agents would keep what they have", want.Revisions, got.Revisions)
 	}
-	got.Revisions, want.Restored = want.Revisions, noon
+	got.Revisions, want.Restored, want.Unconfirmed = want.Revisions, noon, true
 	want.Routes[0].Public, want.Routes[0].Unconfirmed = false, true
 	if diff := cmp.Diff(want, got); diff != "" {
 		t.Errorf("restored (-want +got):\n%s", diff)

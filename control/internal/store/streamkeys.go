@@ -61,9 +61,14 @@ func (s streamTables) StreamKeys(ctx context.Context, stream string) ([]StreamKe
 	return all, explain("list stream keys", err)
 }
 
-// StreamKey returns the key with a hash, or ErrNotFound.
+// StreamKey returns the key with a hash, or ErrNotFound or ErrUnconfirmed.
 func (s streamTables) StreamKey(ctx context.Context, secretHash string) (StreamKey, error) {
-	k, err := scanStreamKey(s.read.QueryRowContext(ctx, `SELECT `+streamKeyColumns+` FROM stream_keys WHERE secret_hash = $1`, secretHash).Scan)
+	var held bool
+	row := s.read.QueryRowContext(ctx, `SELECT `+streamKeyColumns+`, `+isUnconfirmed+` FROM stream_keys WHERE secret_hash = $1`, secretHash)
+	k, err := scanStreamKey(func(columns ...any) error { return row.Scan(append(columns, &held)...) })
+	if held {
+		return StreamKey{}, ErrUnconfirmed
+	}
 	return k, explain("read stream key", err)
 }
 

@@ -194,9 +194,6 @@ func (s *Store) Prune(ctx context.Context, now, usage time.Time) error {
 	if err != nil {
 		return err
 	}
-	if err := s.forgetWithdrawals(ctx, now, maxWithdrawals); err != nil {
-		return err
-	}
 	return s.Ledger().prune(ctx, now, usage)
 }
 

@@ -144,9 +144,9 @@ func (w Webhooks) edit(ctx context.Context, tx *sql.Tx, column string, values []
 	return err
 }
 
-// Due implements [webhook.Store].
+// Due implements [webhook.Store]. Events wait while the store is unconfirmed, since their webhook may have been removed.
 func (w Webhooks) Due(ctx context.Context) ([]string, error) {
-	all, err := list(ctx, w.db.read, text, `SELECT id FROM webhooks WHERE queued > settled`)
+	all, err := list(ctx, w.db.read, text, `SELECT id FROM webhooks WHERE queued > settled AND NOT `+isUnconfirmed)
 	return all, explain("list webhooks", err)
 }
 

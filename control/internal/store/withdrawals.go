@@ -36,8 +36,8 @@ const (
 )
 
 const (
-	// maxWithdrawals is how many the store keeps, apart from one of the kind forgotten for each account.
-	maxWithdrawals = 20_000
+	// MaxWithdrawals is how many the store keeps, apart from one of the kind forgotten for each account.
+	MaxWithdrawals = 20_000
 	// recentWithdrawals is the age up to which they matter most: few restore a backup that is older.
 	recentWithdrawals = 35 * 24 * time.Hour
 )
@@ -116,15 +116,15 @@ func (s *Store) ExchangeWithdrawals(
 	return news, reapplied, explain("read withdrawals", err)
 }
 
-// forgetWithdrawals drops those of expired tokens, and those beyond a limit: first those that are not recent, and then the oldest of
-// the accounts that have most. One of the kind forgotten takes their place.
-func (s *Store) forgetWithdrawals(ctx context.Context, now time.Time, limit int) error {
-	err := s.change(ctx, "forget withdrawals", func(tx *sql.Tx) error {
+// ForgetWithdrawals drops those of expired tokens, and those beyond a limit: first those that are not recent, and then the oldest of
+// the accounts that have most. One of the kind forgotten takes their place. It returns how many were beyond the limit.
+func (s *Store) ForgetWithdrawals(ctx context.Context, now time.Time, limit int) (dropped int64, err error) {
+	err = s.change(ctx, "forget withdrawals", func(tx *sql.Tx) error {
 		_, err := tx.ExecContext(ctx, `DELETE FROM withdrawals WHERE until_ms BETWEEN 1 AND $1`, toMs(now))
 		return err
 	})
 	if err != nil {
-		return err
+		return 0, err
 	}
 	cuts, err := list(ctx, s.read, func(scan func(...any) error) (w apitypes.Withdrawal, err error) {
 		w.Kind, err = forgotten, scan(&w.Scope, &w.At)
@@ -133,17 +133,21 @@ func (s *Store) forgetWithdrawals(ctx context.Context, now time.Time, limit int)
 			ranked AS (SELECT scope, at_ms, ROW_NUMBER() OVER (ORDER BY at_ms < $2, nth, at_ms DESC) AS place FROM by_account)
 		SELECT scope, MAX(at_ms) FROM ranked WHERE place > $3 GROUP BY scope`, forgotten, toMs(now.Add(-recentWithdrawals)), limit)
 	if err != nil || len(cuts) == 0 {
-		return explain("read withdrawals", err)
+		return 0, explain("read withdrawals", err)
 	}
-	return s.change(ctx, "forget withdrawals", func(tx *sql.Tx) error {
+	err = s.change(ctx, "forget withdrawals", func(tx *sql.Tx) error {
+		dropped = 0
 		for _, w := range cuts {
 			if err := saveWithdrawal(ctx, tx, now, w); err != nil {
 				return err
 			}
-			if _, err := tx.ExecContext(ctx, `DELETE FROM withdrawals WHERE kind <> $1 AND scope = $2 AND at_ms <= $3`, forgotten, w.Scope, w.At); err != nil {
+			n, err := affected(tx.ExecContext(ctx, `DELETE FROM withdrawals WHERE kind <> $1 AND scope = $2 AND at_ms <= $3`, forgotten, w.Scope, w.At))
+			if err != nil {
 				return err
 			}
+			dropped += n
 		}
 		return nil
 	})
+	return dropped, err
 }

@@ -2,6 +2,7 @@ package store
 
 import (
 	"bytes"
+	"errors"
 	"fmt"
 	"path/filepath"
 	"slices"
@@ -32,7 +33,9 @@ func testWithdrawalsAreShared(t *testing.T, s *Store) {
 	must(t, s.Backup(ctx, noon, &backup))
 	withdraw("b", 2, minute(1))
 	withdraw("a", 9, minute(2))
-	must(t, s.forgetWithdrawals(ctx, minute(3), 5))
+	if n, err := s.ForgetWithdrawals(ctx, minute(3), 5); err != nil || n != 8 {
+		t.Errorf("%d withdrawals are forgotten, %v; want 8", n, err)
+	}
 
 	news, _, err := s.ExchangeWithdrawals(ctx, minute(3), apitypes.WithdrawalReport{}, nil)
 	must(t, err)
@@ -75,4 +78,34 @@ func testWithdrawalsAreShared(t *testing.T, s *Store) {
 			t.Errorf("after the restore %s is suspended: %t, and its stream is public: %t", a.Scope, a.Suspended != nil, v.Public)
 		}
 	}
+}
+
+// A removed relay or a revoked signing key may be among those that are forgotten.
+func TestForgottenWithdrawalsOfTheFleetLeaveARestoreUnconfirmed(t *testing.T) {
+	ctx, s := t.Context(), openForMove(t, filepath.Join(t.TempDir(), "lost.db"))
+	must(t, s.Migrate(ctx))
+	must(t, s.AddAccount(ctx, Account{Scope: "tn_a", SecretHash: "a", Created: noon}))
+	must(t, s.AddStream(ctx, Stream{ID: "st_a", Scope: "tn_a", Namespace: "cam", Public: true, Created: noon}))
+	_, err := s.Identity(ctx)
+	must(t, err)
+	var backup bytes.Buffer
+	must(t, s.Backup(ctx, noon, &backup))
+	must(t, s.ReplaceSigningKeys(ctx, SigningKey{ID: "k", JWK: "{}", Created: minute(1)}))
+	_, err = s.ForgetWithdrawals(ctx, minute(2), 0)
+	must(t, err)
+	news, _, err := s.ExchangeWithdrawals(ctx, minute(2), apitypes.WithdrawalReport{}, nil)
+	must(t, err)
+
+	restored := openForMove(t, filepath.Join(t.TempDir(), "restored.db"))
+	must(t, restored.Restore(ctx, minute(3), &backup))
+	_, _, err = restored.ExchangeWithdrawals(ctx, minute(3), apitypes.WithdrawalReport{Store: news.Store, Kept: news.Added, Synced: news.Synced}, nil)
+	must(t, err)
+	if _, err := restored.AccountKeyID(ctx, "tn_a", "a"); !errors.Is(err, ErrUnconfirmed) {
+		t.Errorf("after the archive's report, a key gets %v", err)
+	}
+	if opened, err := restored.Confirm(ctx, minute(4)); err != nil || len(opened) != 1 {
+		t.Errorf("the operator opens %v, %v", opened, err)
+	}
+	_, err = restored.AccountKeyID(ctx, "tn_a", "a")
+	must(t, err)
 }

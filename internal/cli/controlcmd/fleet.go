@@ -22,7 +22,7 @@ func fleetMain(ctx context.Context, args []string, std cli.Streams) int {
 		{Name: "uncordon", Summary: "allow new viewers on a relay again", Main: fleetUncordonMain},
 		{Name: "kick", Summary: "end the sessions of a token and free its seat", Main: fleetKickMain},
 		{Name: "services", Summary: "list the ingests, archives, HLS servers and transcoders", Main: fleetServicesMain},
-		{Name: "confirm", Summary: "make the streams public again that a restore has left private", Main: fleetConfirmMain},
+		{Name: "confirm", Summary: "after a restore, let keys, tokens and public streams work again", Main: fleetConfirmMain},
 		{Name: "forget", Summary: "forget a service that is gone for good", Main: fleetForgetMain},
 		{Name: "alert", Summary: "test alert channels and acknowledge active alerts", Main: fleetAlertMain},
 		{Name: "usage", Summary: "add up the sessions of accounts and streams, also as CSV", Main: fleetUsageMain},

@@ -4,6 +4,9 @@ package apitypes
 // API makes it, so the API's limit also bounds the archives' copies.
 const ForgottenWithdrawals = "forgotten"
 
+// RestoreUnconfirmed is the code of a refusal by a restored store that does not know yet what was withdrawn after its backup.
+const RestoreUnconfirmed = "restore_unconfirmed"
+
 // Withdrawal is a change that has taken access away. Archives keep a copy beside the recordings, and give it back to a store that has
 // been restored from an earlier backup.
 type Withdrawal struct {

@@ -149,6 +149,8 @@ func (r *restoration) unpack(h *tar.Header) error {
 		switch {
 		case dir == storeDir:
 			return r.folder.write(state.Restoring, os.O_APPEND, r.in)
+		case dir == stateDir && state.IsScopeFile(name): // it would let in the tokens that were withdrawn after the backup
+			return nil
 		case dir == stateDir:
 			return r.folder.add(name, r.in, h.ModTime)
 		case dir == recordingsDir && r.archive != nil:

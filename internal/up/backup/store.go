@@ -91,10 +91,10 @@ func (r *restoration) fillStore(ctx context.Context) error {
 	err = parts.StoreCommand(r.options.Bin, at, "restore", r.options.Folder.Path(state.Restoring)).Run(ctx)
 	switch {
 	case err == nil && r.settings.text("archive.s3.url") != "":
-		r.note("Newer accounts, streams and keys are gone. The bucket says what was withdrawn since: public streams are private until the archive has read it.")
+		r.note("Newer accounts, streams and keys are gone. The bucket says what was withdrawn since: no key or token of an account works until the archive has read it.")
 	case err == nil:
 		r.note("Newer accounts, streams and keys are gone. If you have the archive's last folder, put it in place before the first start: " +
-			"it says what was withdrawn since. Otherwise withdrawn keys work again, and public streams are private until 'moqmesh fleet confirm'.")
+			"it says what was withdrawn since. Otherwise no key, token or public stream works until you have repeated those withdrawals and run 'moqmesh fleet confirm'.")
 	case r.Store == postgres && strings.HasSuffix(err.Error(), "the store is not empty"):
 		r.note("The PostgreSQL database has accounts or other data of yours, and was left as it is. To return to the backup's data, restore with --postgres and an empty database.")
 	case r.Store == postgres:

@@ -8,6 +8,7 @@ import (
 	"fmt"
 	"io/fs"
 	"os"
+	"path"
 	"path/filepath"
 	"runtime"
 	"strings"
@@ -46,6 +47,12 @@ const (
 
 // ScopeFile returns the scope file of a part.
 func ScopeFile(part string) string { return "cache/" + part + "-scope.json" }
+
+// IsScopeFile reports whether a name is that of some part's scope file.
+func IsScopeFile(name string) bool {
+	matched, _ := path.Match(ScopeFile("*"), name) // the pattern is well-formed
+	return matched
+}
 
 // Folder is the absolute path of a state folder.
 type Folder string
