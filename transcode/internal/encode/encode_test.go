@@ -158,3 +158,23 @@ func TestSparseGroupNumbersAddNoDelay(t *testing.T) {
 		}
 	})
 }
+
+// The encoder has left out the group 20, which is a loss.
+func TestRenditionDeclaresTheUnusedNumbersOfItsSource(t *testing.T) {
+	_, source, _ := openTest(t, false, new(int))
+	_, rendition, _ := openTest(t, false, new(int))
+	out := groupWriter{Encoder: new(Encoder), source: source.Track(), track: rendition}
+	for _, group := range []uint64{10, 20, 30} {
+		source.SkipGroups(group+1, group+9)
+	}
+	for _, group := range []uint64{10, 30} {
+		if err := out.write(Sample{cmaf.Sample{Key: true}, group}, nil); err != nil {
+			t.Fatal(err)
+		}
+	}
+	for number, want := range map[uint64]bool{11: true, 19: true, 20: false, 21: true, 29: true, 31: false} {
+		if _, unused := rendition.Track().UnusedAt(number); unused != want {
+			t.Errorf("%d is unused: %t", number, unused)
+		}
+	}
+}

@@ -76,7 +76,7 @@ func (e *Encoder) runOnce(ctx context.Context, w *moq.TrackWriter) error {
 		return errors.Join(ErrSource, err)
 	}
 	defer in.frames.Close()
-	out := groupWriter{Encoder: e, track: w}
+	out := groupWriter{Encoder: e, source: in.frames.Track(), track: w}
 	defer out.endGroup()
 	var lost error
 	err = e.transcode(ctx, effort, func(ctx context.Context) (Sample, error) {
@@ -105,8 +105,9 @@ func (e *Encoder) newStamper() stamper {
 // groupWriter writes the samples of one process, each as a fragment.
 type groupWriter struct {
 	*Encoder
-	track *moq.TrackWriter
-	group *moq.GroupWriter // nil = samples are left out up to the next key frame
+	source *moq.Track
+	track  *moq.TrackWriter
+	group  *moq.GroupWriter // nil = samples are left out up to the next key frame
 }
 
 // write begins a group only with a key frame. So the leading pictures of an open GOP, which are shown before that, end the
@@ -120,6 +121,7 @@ func (w *groupWriter) write(s Sample, config []byte) (err error) {
 	}
 	if s.Key && s.Group >= w.floor {
 		w.endGroup()
+		w.skipUnused(s.Group)
 		w.floor = s.Group + 1
 		if w.group, err = w.track.Group(s.Group); err != nil {
 			return err
@@ -135,6 +137,13 @@ func (w *groupWriter) write(s Sample, config []byte) (err error) {
 		w.endGroup()
 	}
 	return nil
+}
+
+// skipUnused declares the source's unused numbers between the last group and the next.
+func (w *groupWriter) skipUnused(next uint64) {
+	for r, ok := w.source.Unused(w.floor); ok && r.Last < next; r, ok = w.source.Unused(r.Last + 1) {
+		w.track.SkipGroups(r.First, r.Last)
+	}
 }
 
 func (w *groupWriter) endGroup() {
