@@ -6,7 +6,7 @@
 //   const track = await session.subscribe("cam", "video", { maxAge: 1000 });
 //   for await (const group of track) for await (const frame of group) …
 
-import { Reader, Writer } from "./bytes.js";
+import { Cursor, Reader, Writer } from "./bytes.js";
 import { GroupQueue } from "./messages/groupqueue.js";
 import { Connection, dial } from "./qmux/connection.js";
 import { offersRenewal, renew } from "./renewal.js";
@@ -26,7 +26,10 @@ const NOT_FOUND = 0x33;
 const MAX_FRAME = 32 << 20;
 
 /** Answers to SUBSCRIBE (section 8). */
-const START = 0, END = 1;
+const START = 0, END = 1, DROP = 2;
+
+/** The SETUP parameter with the extensions of our relays. */
+const EXTENSIONS = 0x6d6d00n;
 
 /** How long groups may take to arrive after the end of their track, in milliseconds. */
 const END_GRACE = 1000;
@@ -198,6 +201,7 @@ export class Session {
   #published;
   #noteSetup = /** @type {(offersRenewal: boolean) => void} */ (() => {});
   #renews = /** @type {Promise<boolean>} */ (new Promise((note) => { this.#noteSetup = note; })); // by the relay's SETUP
+  #ours = false; // the relay is a moqmesh, which drops only unused numbers; others also drop stale groups
 
   /** @param {WebTransport | Connection} transport
    * @param {{ publish?: import("./broadcast.js").Broadcast }} [options] publish: what the relay may ask for; such a session
@@ -287,9 +291,10 @@ export class Session {
 
   /** Subscribes to a track from its newest group on. Throws where it is not there.
    * @param {string} broadcast @param {string} name
-   * @param {{ maxAge?: number, priority?: number, start?: number }} [options] maxAge: how far behind the newest a
-   *   group may be, in milliseconds; priority: 0 to 255, higher is more urgent; start: the group to begin with instead */
-  async subscribe(broadcast, name, { maxAge = 1000, priority = 128, start = -1 } = {}) {
+   * @param {{ maxAge?: number, priority?: number, start?: number, onUnused?: (first: number, last: number) => void }} [options]
+   *   maxAge: how far behind the newest a group may be, in milliseconds; priority: 0 to 255, higher is more urgent; start: the group
+   *   to begin with instead; onUnused: is told of the numbers between groups that the publisher leaves out, both ends included */
+  async subscribe(broadcast, name, { maxAge = 1000, priority = 128, start = -1, onUnused } = {}) {
     const id = this.#next++;
     const track = new Track(0, () => {
       this.#tracks.delete(id);
@@ -303,7 +308,7 @@ export class Session {
     try {
       const [units, { reader }] = await Promise.all([timescale, asked]);
       track.timescale = units;
-      this.#follow(reader, track);
+      this.#follow(reader, track, onUnused);
       return track;
     } catch (err) {
       track.close();
@@ -366,16 +371,20 @@ export class Session {
   }
 
   /** Reads a subscription's answers until the relay or we end it. */
-  async #follow(reader, track) {
-    let first = null;
+  async #follow(reader, track, onUnused) {
+    let first = null, unused = 0;
     try {
       while (await reader.more()) {
-        const type = await reader.varint(), group = (await reader.message()).varint();
+        const type = await reader.varint(), message = await reader.message(), group = message.varint();
         if (type === START) first = group;
         if (type === END) track.groupEnd = group;
+        if (type !== DROP || !this.#ours) continue;
+        const last = message.varint();
+        unused += last + 1 - Math.min(Math.max(group, first ?? 0), last + 1);
+        onUnused?.(group, last);
       }
       if (track.groupEnd === null) throw new Error("the relay has ended the subscription before the track");
-      track.expect(track.groupEnd - (first ?? track.groupEnd));
+      track.expect(track.groupEnd - (first ?? track.groupEnd) - unused);
     } catch (err) {
       track.end(err);
     }
@@ -390,13 +399,23 @@ export class Session {
   /** @param {Reader} reader */
   async #acceptGroup(reader) {
     const type = await reader.varint();
-    if (type === SETUP) this.#noteSetup(await reader.message().then(offersRenewal).catch(() => false));
+    if (type === SETUP) this.#noteSetup(await reader.message().then((setup) => this.#takeSetup(setup)).catch(() => false));
     if (type !== GROUP) return reader.cancel();
     const header = await reader.message();
     const track = this.#tracks.get(header.varint());
     const group = new Group(reader, header.varint());
     if (track) track.push(group);
     else group.close();
+  }
+
+  /** Returns whether the relay offers renewal. @param {Cursor} setup */
+  #takeSetup(setup) {
+    const body = setup.take(setup.left), params = new Cursor(body);
+    for (let count = params.varint(); count > 0; count--) {
+      if (params.bigint() === EXTENSIONS) this.#ours = true;
+      params.bytes();
+    }
+    return offersRenewal(new Cursor(body));
   }
 
   /** Takes what the relay asks. @param {(url: string) => void} leave */

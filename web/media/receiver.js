@@ -244,7 +244,8 @@ export class Receiver {
       const announced = this.arrival.next;
       try {
         const start = performance.now() - playing.came < RESUME[rendition.kind] + this.#owner.buffer() ? playing.sequence.next : -1;
-        const options = { maxAge: MAX_AGE + this.#owner.buffer(), priority, start };
+        const onUnused = (/** @type {number} */ first, /** @type {number} */ last) => playing.sequence.unused(first, last);
+        const options = { maxAge: MAX_AGE + this.#owner.buffer(), priority, start, onUnused };
         track = await session.subscribe(broadcastOf(rendition, broadcast), rendition.track ?? rendition.name, options);
         if (over) return track.close();
         playing.reception = new Reception(); // another relay may be further away

@@ -1,6 +1,8 @@
 // Puts frames in order. Groups travel side by side, so that a later one may be there before an earlier one is complete; and
 // two sessions may bring the same one while a player moves from relay to relay.
 
+import { Unused } from "../messages/unused.js";
+
 /** Milliseconds after which no group is late any more: one that is older than those of that time comes of another publisher,
  * who has begun to count anew. Before, it has to be so many groups older. */
 const LATE = 3000, ANEW = 20;
@@ -17,6 +19,8 @@ export class Sequence {
   #next = -1; // the number that follows; -1 = any
   #waiting = 0; // frames
   #marks = /** @type {{ number: number, at: number }[]} */ ([]); // which groups came when, the first from before LATE
+  #unused = new Unused();
+  #stride = 1; // how far apart the numbers of two groups are, as last declared
   #out;
 
   /** @param {(frame: T) => void} out takes the frames in order */
@@ -38,7 +42,7 @@ export class Sequence {
   foreign(now, number) {
     while (this.#marks[1]?.at <= now - LATE) this.#marks.shift();
     const [mark] = this.#marks;
-    if (mark && number < mark.number - (mark.at <= now - LATE ? 1 : ANEW)) return true;
+    if (mark && number < mark.number - (mark.at <= now - LATE ? 1 : ANEW * this.#stride)) return true;
     if (!mark || (number > this.#marks.at(-1).number && this.#marks.at(-1).at < now - LATE / 10)) this.#marks.push({ number, at: now });
     return false;
   }
@@ -70,6 +74,13 @@ export class Sequence {
     };
   }
 
+  /** The publisher leaves out the numbers from first to last. @param {number} first @param {number} last */
+  unused(first, last) {
+    this.#unused.add(first, last);
+    this.#stride = last - first + 2;
+    this.#flush();
+  }
+
   /** Goes on with a later group where the one that follows does not come in time. Returns how many were passed over.
    * @param {(first: T) => boolean} due says whether the first frame of a group has to be shown by now */
   advance(due) {
@@ -84,7 +95,7 @@ export class Sequence {
 
   /** Goes on with the group at an index. Returns how many were passed over. @param {number} at */
   #skip(at) {
-    const passed = this.#groups[at].number - this.#next;
+    const passed = this.#unused.groups(this.#next, this.#groups[at].number);
     for (const late of this.#groups.splice(0, at)) {
       this.#waiting -= late.frames.length;
       for (const cancel of late.cancel) cancel();
@@ -95,8 +106,9 @@ export class Sequence {
   }
 
   #flush() {
-    while (this.#groups[0]?.number === this.#next) {
+    while (this.#groups[0]?.number <= this.#unused.skip(this.#next)) {
       const [group] = this.#groups, frames = group.frames.splice(0);
+      this.#next = group.number;
       this.#waiting -= frames.length;
       for (const frame of frames) this.#out(frame);
       if (!group.over) return;

@@ -6,12 +6,16 @@ const MOST = 1_000_000;
 /** The length of a group that is assumed while a timeline has only one. */
 const USUAL = 2000;
 
+/** A publisher leaves out numbers if fewer than one in ADJACENT of its RECENT newest groups follow another directly. */
+const RECENT = 256, ADJACENT = 4;
+
 /** @typedef {{ time: number, group: number }} Entry */
 
 export class Timeline {
   /** Whether it has come. It may be empty all the same: retention has deleted the track. */
   arrived = false;
   #entries = /** @type {Entry[]} */ ([]);
+  #sparse = false; // the numbers between two entries are no groups
 
   /** The newest entry; undefined: there is none. */
   get last() {
@@ -30,13 +34,15 @@ export class Timeline {
       const follows = last ? group > last.group && time >= last.time : group >= 0;
       if (Number.isFinite(time) && Number.isSafeInteger(group) && follows && this.#entries.length < MOST) this.#entries.push({ time, group });
     }
+    const recent = this.#entries.slice(-RECENT);
+    this.#sparse = ADJACENT * recent.filter(({ group }, i) => group === recent[i - 1]?.group + 1).length < recent.length - 1;
   }
 
   /** The group that plays at a time, or the first. A long timeline lists only some groups, so between two that are not
    * neighbours it is an estimate. The timeline must not be empty. @param {number} time */
   groupAt(time) {
     const [before, after] = this.#around("time", time);
-    if (!after || time <= before.time) return before.group;
+    if (!after || time <= before.time || this.#sparse) return before.group;
     return before.group + Math.floor(((time - before.time) * (after.group - before.group)) / (after.time - before.time));
   }
 
@@ -57,10 +63,17 @@ export class Timeline {
     return this.#entries[this.#count("group", group)]?.group;
   }
 
+  /** The lowest number from one on that is worth fetching. @param {number} group */
+  from(group) {
+    return this.#sparse ? this.after(group - 1) ?? group : group;
+  }
+
   /** How long a group lasts on average. */
   get step() {
-    const [first] = this.#entries, { last } = this;
-    return last && last !== first ? (last.time - first.time) / (last.group - first.group) : USUAL;
+    const count = this.#sparse ? Math.min(this.#entries.length, RECENT) : this.#entries.length;
+    const first = this.#entries[this.#entries.length - count], { last } = this;
+    if (!last || last === first) return USUAL;
+    return (last.time - first.time) / (this.#sparse ? count - 1 : last.group - first.group);
   }
 
   /** The last entry at or below a value, or the first of all, and the one that follows it.

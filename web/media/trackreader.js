@@ -159,6 +159,8 @@ export class TrackReader {
     this.#next ??= Math.max(this.#timeline.groupAt(this.#time), this.track.firstGroup);
     const most = Math.min(Math.max(Math.ceil(AHEAD / step), FEWEST), MOST);
     while (this.#groups.length < (!this.#begun && step >= ALONE ? 1 : most) && this.#next <= this.#lastGroup && !this.#busy) {
+      this.#next = this.#timeline.from(this.#next);
+      if (this.#next > this.#lastGroup) return;
       /** @type {FetchedGroup} */
       const group = {
         sequence: this.#next++, state: "open", frames: [], unmeasured: [], from: NaN, arrived: 0, had: 0, repeated: 0, quit: new AbortController(),

@@ -48,7 +48,11 @@ export class Feed {
    * @param {() => void} progress is called when the track is described, and for each group */
   async run(start, progress) {
     const { broadcast, track: name, maxAge, priority, bell } = this.#target;
-    const track = await this.#session.subscribe(broadcast, name, { maxAge, priority, start });
+    const onUnused = (/** @type {number} */ first, /** @type {number} */ last) => {
+      if (!this.#signal.aborted) this.#order.unused(first, last);
+      bell.ring();
+    };
+    const track = await this.#session.subscribe(broadcast, name, { maxAge, priority, start, onUnused });
     if (this.#signal.aborted) return track.close();
     this.#signal.addEventListener("abort", () => {
       track.close();

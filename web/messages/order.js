@@ -2,6 +2,7 @@
 // missing. It does no IO and reads no clock. Times are in milliseconds.
 
 import { indexFrom } from "./search.js";
+import { Unused } from "./unused.js";
 
 /** The bytes that a group and a frame count for besides their payload. */
 const GROUP_OVERHEAD = 256, FRAME_OVERHEAD = 128;
@@ -36,6 +37,7 @@ export class Order {
   #first;
   #settled; // all groups below it are complete or lost
   #lostBelow = 0; // groups below it that have no entry will not come
+  #unused = new Unused();
   #newest = -1;
   #edge = -Infinity; // the latest media time
   #end = Infinity; // one past the last group
@@ -62,7 +64,7 @@ export class Order {
     this.#settled = Math.max(this.#settled, this.#head);
     for (let i = this.#search(this.#settled); ; i++) {
       const entry = this.#entries[i];
-      this.#settled = Math.max(this.#settled, Math.min(this.#lostBelow, entry?.sequence ?? Infinity));
+      this.#settled = this.#firstAwaited(this.#settled, entry);
       if (entry?.sequence !== this.#settled || entry.state === "open") return this.#settled;
       this.#settled++;
     }
@@ -140,6 +142,11 @@ export class Order {
     this.#lostBelow = Math.max(this.#lostBelow, sequence);
   }
 
+  /** Records that the publisher leaves out the numbers from first to last. @param {number} first @param {number} last */
+  unused(first, last) {
+    this.#unused.add(first, last);
+  }
+
   /** Records the end of the track. @param {number} now @param {number} end one past its last group */
   finish(now, end) {
     this.#end = end;
@@ -158,8 +165,9 @@ export class Order {
     const from = this.needed, above = this.#entries[this.#search(from)];
     if (this.#sealed || from >= this.#end) return null;
     if (above?.sequence === from) return above.streams.size > 0 ? null : { from, to: from + 1, expired: false };
-    if (above) return { from, to: above.sequence, expired: this.#edge - above.began >= this.#limits.maxAge };
-    return this.#end < Infinity ? { from, to: this.#end, expired: false } : null;
+    const to = Math.min(above?.sequence ?? this.#end, this.#unused.next(from));
+    if (above) return { from, to, expired: this.#edge - above.began >= this.#limits.maxAge };
+    return this.#end < Infinity ? { from, to, expired: false } : null;
   }
 
   /** Returns the next frame, or null if it has to be waited for. @param {number} now */
@@ -175,8 +183,8 @@ export class Order {
         this.#advance();
       } else if (now >= this.deadline || this.#sealed || (current && entry.state !== "open")) {
         this.#advance();
-      } else if (!current && this.#head < this.#lostBelow) {
-        this.#skipTo(Math.min(this.#lostBelow, entry?.sequence ?? this.#end));
+      } else if (!current && this.#head < this.#firstAwaited(this.#head, entry)) {
+        this.#skipTo(Math.min(this.#firstAwaited(this.#head, entry), entry?.sequence ?? this.#end));
       } else {
         break;
       }
@@ -187,6 +195,12 @@ export class Order {
   /** Tells that the reader has waited until now. @param {number} now */
   waited(now) {
     this.#idleAt = now;
+  }
+
+  /** The lowest number from one on that is neither given up nor unused, or that of the next entry if that is lower.
+   * @param {number} from @param {Entry | undefined} entry */
+  #firstAwaited(from, entry) {
+    return Math.max(from, Math.min(this.#unused.skip(Math.max(from, this.#lostBelow)), entry?.sequence ?? Infinity));
   }
 
   /** Moves past the head group, or past the missing groups before the first entry. */
@@ -202,7 +216,7 @@ export class Order {
 
   /** @param {number} sequence */
   #skipTo(sequence) {
-    this.skipped += sequence - this.#head;
+    this.skipped += this.#unused.groups(this.#head, sequence);
     this.#head = sequence;
   }
 

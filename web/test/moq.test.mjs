@@ -106,6 +106,21 @@ test("groups and their frames", async () => {
   assert.deepEqual(got, [[0, 1000, "k0"], [0, 1033, "d0"], [1, 1000, ""]]);
 });
 
+test("our relay's drops are unused numbers, and those of another are not", async () => {
+  for (const [setup, want] of [["010701806d6d000103", [[1, 8]]], ["010100", []]]) {
+    const transport = new FakeTransport(), unused = [];
+    const subscribing = new Session(transport).subscribe("cam", "video", { maxAge: 10, onUnused: (...range) => unused.push(range) });
+    transport.group(setup);
+    (await transport.request()).answer("067f00538843e8");
+    const subscription = await transport.request(), track = await subscribing;
+    await calm();
+    subscription.answer("000100" + "0203010800" + "01010a"); // START 0, DROP 1 to 8, END 10
+    subscription.end();
+    for await (const group of track) group.close();
+    assert.deepEqual(unused, want);
+  }
+});
+
 test("to leave the loop is to unsubscribe", async () => {
   const { transport, track, subscription } = await subscribed();
   transport.group("00020000");

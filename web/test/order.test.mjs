@@ -92,3 +92,17 @@ test("groups that come in any order, in part and more than once, are delivered o
     assert.equal(got.filter((text) => text).join(" "), want.join(" "), `seed ${seed}`);
   }
 });
+
+test("unused numbers are neither awaited, fetched nor counted", () => {
+  const order = new Order(LIMITS, START);
+  for (const group of [0, 1000, 3000]) bring(order, 0, group);
+  for (const first of [2001, 1, 1001]) order.unused(first, first + 998);
+  assert.equal(drain(order, 0), "0.0 1000.0");
+  assert.deepEqual(order.hole(), { from: 2000, to: 2001, expired: false });
+  assert.equal(drain(order, 1000), "-1 3000.0");
+  order.unused(3001, 3999);
+  assert.deepEqual([order.hole(), drain(order, 1000)], [null, ""]);
+  bring(order, 1000, 4000);
+  order.finish(1000, 4001);
+  assert.deepEqual([drain(order, 1000), order.done], ["4000.0", true]);
+});

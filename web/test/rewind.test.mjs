@@ -73,15 +73,16 @@ class FakeLine {
 
 /** A relay with one run. tracks: the first and last group of each; lost: groups that are not listed; deleted: those that
  * still are; open: the group of a track that does not end; interval: how long a group lasts; edge: the
- * timestamp of the newest frame when the clock began; earlier: by track, each former codec and the group that follows it. */
+ * timestamp of the newest frame when the clock began; earlier: by track, each former codec and the group that follows it; stride: how
+ * far apart the numbers are that the groups have for a player. */
 class FakeSession {
   fetched = [];
   broken = false;
   names = feed([{ name: "r1.hang", live: true }]);
 
   constructor(clock, { tracks = { video: [0, 99], audio: [0, 99] }, ended = true, lost = () => false, deleted = () => false, skew = 0,
-    broadcast = "cam", open = "", line = null, interval = GROUP, edge = Infinity, earlier = {} }) {
-    Object.assign(this, { earlier, clock, tracks, ended, lost, deleted, skew, broadcast, open, line, interval, edge });
+    broadcast = "cam", open = "", line = null, interval = GROUP, edge = Infinity, earlier = {}, stride = 1 }) {
+    Object.assign(this, { stride, earlier, clock, tracks, ended, lost, deleted, skew, broadcast, open, line, interval, edge });
   }
 
   announced(prefix) {
@@ -113,7 +114,7 @@ class FakeSession {
     assert.match(path, new RegExp(`^${this.broadcast}/\\.rewind/r\\d(_\\w+)?\\.hang$`));
     if (name === "catalog.json") return this.catalogs = feed([feed([this.catalog], { sequence: 0 })]);
     if (start !== undefined) return feed([feed([], { sequence: this.#groups(name).find((n) => n >= start && !this.deleted(n)) })]);
-    return feed([feed([json(this.#groups(name.replace(".timeline", "")).map((n) => [ZERO + n * this.interval, [n, 0], 0]))], { sequence: 0 })]);
+    return feed([feed([json(this.#groups(name.replace(".timeline", "")).map((n) => [ZERO + n * this.interval, [n * this.stride, 0], 0]))], { sequence: 0 })]);
   }
 
   async *#frames(name, sequence, signal) {
@@ -124,7 +125,8 @@ class FakeSession {
     if (this.open === `${name} ${sequence}`) await new Promise((_, fail) => { signal.addEventListener("abort", fail); });
   }
 
-  async fetch(path, name, sequence, { signal }) {
+  async fetch(path, name, number, { signal }) {
+    const sequence = number / this.stride;
     assert.ok(path.startsWith(`${this.broadcast}/`));
     this.fetched.push(`${name} ${sequence}`);
     await this.clock.sleep(RTT, signal);
@@ -865,6 +867,18 @@ test("a timeline estimates between its records, and leaves out what is wrong", (
   timeline.add([[22_000, [21, 0], 0]], true);
   assert.equal(timeline.groupAt(0), 21);
   assert.throws(() => timeline.add({}, true));
+});
+
+test("groups that are numbered by their time play as consecutive ones do", async () => {
+  const played = [];
+  for (const stride of [1, 2_000_000]) {
+    const { rewind, session, engine, pass } = await watching({ stride });
+    await pass(3000);
+    rewind.seek(51);
+    await pass(10_000);
+    played.push([session.fetched, engine.earlier, engine.got]);
+  }
+  assert.deepEqual(played[1], played[0]);
 });
 
 test("a position has words", () => {

@@ -68,3 +68,23 @@ test("what waits for a group that never comes is bounded", () => {
   assert.ok(cancelled > 9000, `${cancelled} groups were given up`);
   assert.equal(many.sequence.begin(10, () => {}), null);
 });
+
+test("unused numbers are not waited for, and are no misses", () => {
+  const { out, sequence } = collect();
+  const bring = (number) => {
+    assert.equal(sequence.foreign(number / 1e4, number), false);
+    const put = sequence.begin(number, () => {});
+    put(number / 1e6);
+    put(null);
+  };
+  bring(1e6);
+  bring(2e6);
+  sequence.unused(1e6 + 1, 2e6 - 1); // the group has overtaken it
+  assert.deepEqual(out, [1, 2]);
+  for (const group of [3e6, 4e6, 5e6, 6e6]) sequence.unused(group - 1e6 + 1, group - 1);
+  bring(4e6);
+  bring(3e6);
+  assert.deepEqual(out, [1, 2, 3, 4]);
+  bring(6e6);
+  assert.deepEqual([out.length, sequence.advance(() => true), out.at(-1)], [4, 1, 6], "a real loss");
+});

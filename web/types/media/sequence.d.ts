@@ -13,6 +13,8 @@ export declare class Sequence<T> {
      * @param {number} number @param {() => void} cancel is called when the group is not wanted any more
      * @returns {((frame: T | null) => void) | null} */
     begin(number: number, cancel: () => void): ((frame: T | null) => void) | null;
+    /** The publisher leaves out the numbers from first to last. @param {number} first @param {number} last */
+    unused(first: number, last: number): void;
     /** Goes on with a later group where the one that follows does not come in time. Returns how many were passed over.
      * @param {(first: T) => boolean} due says whether the first frame of a group has to be shown by now */
     advance(due: (first: T) => boolean): number;

@@ -22,6 +22,8 @@ export declare class Timeline {
     lists(group: number): boolean;
     /** The lowest listed group above one; undefined: there is none. @param {number} group */
     after(group: number): number;
+    /** The lowest number from one on that is worth fetching. @param {number} group */
+    from(group: number): number;
     /** How long a group lasts on average. */
     get step(): number;
 }

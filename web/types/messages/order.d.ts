@@ -111,6 +111,8 @@ export declare class Order {
     lose(sequence: number): void;
     /** Stops waiting for groups below a sequence that have not begun to arrive. @param {number} sequence */
     loseBelow(sequence: number): void;
+    /** Records that the publisher leaves out the numbers from first to last. @param {number} first @param {number} last */
+    unused(first: number, last: number): void;
     /** Records the end of the track. @param {number} now @param {number} end one past its last group */
     finish(now: number, end: number): void;
     /** Stops waiting for anything: what has arrived can still be taken. */

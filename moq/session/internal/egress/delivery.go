@@ -270,6 +270,7 @@ func (v *Delivery) conclude() (over bool) {
 	if v.started && !v.named {
 		var first uint64
 		if first, _, v.named = v.sub.First(); v.named {
+			first = v.widenStart(first)
 			v.lowest = min(v.lowest, first)
 			v.date()
 			v.peer.Begins(first)

@@ -43,6 +43,14 @@ func (v *Delivery) declareUnused() (pending bool) {
 	return len(d.untold) > 0
 }
 
+// widenStart lowers the first group over the unused numbers that the peer has asked for, so that it learns that it misses nothing.
+func (v *Delivery) widenStart(first uint64) uint64 {
+	if start := v.opts.Start; start.Kind == moq.StartAt && start.Group < first {
+		return max(first-v.unusedBelow(first), start.Group)
+	}
+	return first
+}
+
 // unusedBelow returns how many numbers directly below a group are unused.
 func (v *Delivery) unusedBelow(sequence uint64) uint64 {
 	if r, ok := v.Track().UnusedAt(sequence - 1); ok {
