@@ -149,7 +149,7 @@ func (s *objectSet) skipTo(ref objectRef) {
 func (s *objectSet) appendFrame(ref objectRef) {
 	g, mark := s.g, ref.mark()
 	s.next = ref.id + 1
-	if ref.object().Status != StatusNormal {
+	if !ref.object().isFrame(uint64(mark.size)) {
 		return
 	}
 	s.fork()

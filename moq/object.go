@@ -17,6 +17,13 @@ type Object struct {
 	Datagram bool // it was published as one
 	// EndsGroup: it is a datagram with the last object of its group.
 	EndsGroup bool
+	// Marker: its properties say that it only tells when its group ends. Without payload it becomes no frame.
+	Marker bool
+}
+
+// isFrame reports whether the object becomes a frame, given the size of its payload.
+func (o *Object) isFrame(size uint64) bool {
+	return o.Status == StatusNormal && (!o.Marker || size > 0)
 }
 
 // ObjectStatus says what an object without payload stands for. The numbers are those of MoQ Transport.

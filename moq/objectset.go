@@ -97,7 +97,7 @@ func (s *objectSet) reserve(size uint64, o *Object) error {
 
 // add begins an object at the end of a subgroup.
 func (s *objectSet) add(sub *Group, from *CopyRules, timestamp, size uint64, o Object) error {
-	inOrder := o.Status == StatusNormal && s.follows(&o, s.next)
+	inOrder := o.isFrame(size) && s.follows(&o, s.next)
 	switch {
 	case s.lead == sub && !inOrder:
 		s.fork()

@@ -126,7 +126,7 @@ func (w *GroupWriter) BeginObject(timestamp, size uint64, o Object) error {
 		w.stream, w.at = &objectStream{Subgroup: Subgroup{EndsGroup: true}}, -g.first
 	}
 	switch {
-	case o.Status != StatusNormal:
+	case !o.isFrame(size):
 		w.stream.EndsGroup = w.stream.EndsGroup || o.Status.Final()
 		return nil
 	case o.ID < w.stream.next:

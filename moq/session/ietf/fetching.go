@@ -117,8 +117,8 @@ func (u *upstream) newFetching(key moq.TrackKey, r fetchrange.Request) *fetching
 		s: u.s, objects: moqt.FetchObjects{Version: u.s.v, Descending: r.Backward},
 		stream: make(chan *incoming), over: make(chan struct{}),
 	}
-	if timescale, ok := u.timescales.Load(key); ok {
-		f.stamps.timescale = timescale.(uint64)
+	if clock, ok := u.clocks.Load(key); ok {
+		f.stamps.trackClock = clock.(trackClock)
 	}
 	return f
 }
@@ -259,7 +259,7 @@ func (f *fetching) Parse(b []byte) (h ingress.ObjectHeader, n int, err error) {
 	}
 	f.group, h.Size = o.Group, o.Size
 	h.Object = moq.Object{ID: o.Object, Subgroup: o.Subgroup, Priority: 255 - o.Priority, Status: moq.ObjectStatus(o.Status), Datagram: o.Datagram}
-	_, err = f.stamps.read(&h, o.Properties, f.objects.Version)
+	_, err = f.stamps.read(&h, o.Group, o.Properties, f.objects.Version)
 	return h, n, err
 }
 

@@ -145,8 +145,12 @@ func (f *subgroupFormat) Parse(b []byte) (h ingress.ObjectHeader, n int, err err
 		return h, 0, peering.Violated("an object after the last one")
 	}
 	h.ID, h.Status, h.Size = id, moq.ObjectStatus(o.Status), o.Size
+	err = f.p.readObject(&h, f.h.Group, o.Properties)
+	if f.p.stamps.byID && f.next > 0 && f.h.EndOfGroup && f.h.Subgroup == 0 { // such ids leap, and nothing comes between them
+		h.Gap = max(h.Gap, o.Delta)
+	}
 	f.next, f.over = id+1, h.Status.Final()
-	return h, n, f.p.readObject(&h, f.h.Group, o.Properties)
+	return h, n, err
 }
 
 func (f *subgroupFormat) Received(objects, bytes int) {
@@ -167,7 +171,7 @@ func (p *pull) readObject(h *ingress.ObjectHeader, group uint64, block []byte) e
 			return fmt.Errorf("end at group %d, below one already seen: %w", end, err)
 		}
 	}
-	gap, err := p.stamps.read(h, block, p.s.v)
+	gap, err := p.stamps.read(h, group, block, p.s.v)
 	if gap > 0 && gap <= group {
 		p.w.SkipGroups(group-gap, group-1)
 	}

@@ -15,19 +15,27 @@ import (
 // timestamps gives objects the timestamp that their frames need, for expiry and for moq-lite. Viewers on MoQ Transport get
 // the publisher's properties instead.
 type timestamps struct {
-	timescale uint64        // of the track; 0: it has none, and its frames count milliseconds
-	stated    atomic.Uint64 // the last timescale of an object, in such a track
-	last      atomic.Uint64 // for objects without a timestamp
+	trackClock
+	stated atomic.Uint64 // the last timescale of an object, in such a track
+	last   atomic.Uint64 // for objects without a timestamp
+}
+
+// trackClock is what the properties of a track say about its timestamps.
+type trackClock struct {
+	timescale uint64 // 0: it has none, and its frames count milliseconds
+	byID      bool   // the numbers of its groups and objects are its timestamps
 }
 
 // read completes a header from the object's properties, and returns their PRIOR_GROUP_ID_GAP.
-func (t *timestamps) read(h *ingress.ObjectHeader, block []byte, v moqt.Version) (groupGap uint64, err error) {
-	at, err := properties.Read(&h.Object, block, v, t.timescale > 0)
+func (t *timestamps) read(h *ingress.ObjectHeader, group uint64, block []byte, v moqt.Version) (groupGap uint64, err error) {
+	at, err := properties.Read(&h.Object, block, v, t.timescale > 0 && !t.byID)
 	switch {
 	case errors.Is(err, moqt.ErrPair):
 		return 0, undecodable(err)
 	case err != nil:
 		return 0, err
+	case t.byID:
+		h.Timestamp = min(group+h.ID-min(at.Tie, group+h.ID), wire.MaxDelta)
 	case t.timescale == 0:
 		h.Timestamp = t.milliseconds(at, time.Now())
 	case at.Timestamp.OK:

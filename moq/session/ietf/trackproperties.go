@@ -35,10 +35,12 @@ func (p *pull) take(ok moqt.SubscribeOK) error {
 	}
 	number := func(id uint64) (uint64, bool) { return properties.Number(ps, id, p.s.requestDialect().Version) }
 	info := moq.DefaultTrackInfo
-	if n, _ := number(moqt.PropertyTimescale); n > 0 {
+	timescale, _ := number(moqt.PropertyTimescale)
+	ofIDs, _ := number(moqt.PropertyIDTimescale)
+	if n := cmp.Or(timescale, ofIDs); n > 0 {
 		info.Timescale = min(n, wire.MaxVarint)
-		p.stamps.timescale = info.Timescale
-		p.u.timescales.Store(p.w.Key(), info.Timescale)
+		p.stamps.trackClock = trackClock{timescale: info.Timescale, byID: timescale == 0}
+		p.u.clocks.Store(p.w.Key(), p.stamps.trackClock)
 	}
 	if n, found := number(moqt.PropertyMaxCacheDuration); found {
 		info.MaxAge = millis(n)

@@ -27,8 +27,8 @@ type upstream struct {
 
 	watchdog *ingress.Watchdog // nil: it is not announced
 
-	timescales sync.Map // of the tracks that state one, by key
-	offered    sync.Map // tracks that the peer offers, by key
+	clocks  sync.Map // the trackClock of each track that states a timescale, by key
+	offered sync.Map // tracks that the peer offers, by key
 }
 
 // Source pulls a path of the peer, whether it is announced or not.
@@ -74,7 +74,7 @@ func (u *upstream) run(ctx context.Context, w *moq.TrackWriter) error {
 	if u.barred(w.Key()) {
 		return moq.ErrNotFound
 	}
-	defer u.timescales.Delete(w.Key())
+	defer u.clocks.Delete(w.Key())
 	wanted := func(d moq.Demand) bool { return d.Holders > 0 }
 	keep := func() time.Duration { return ingress.IdleTrack }
 	return ingress.Supply(ctx, w, keep, wanted, func(d moq.Demand) (over bool, err error) { return u.pull(ctx, w, d) })

@@ -117,6 +117,7 @@ func parseObject(b []byte) (h ingress.ObjectHeader, n int, err error) {
 	if err := cmp.Or(r.Close(), properties.Check(h.Properties)); err != nil {
 		return h, 0, fmt.Errorf("%w: %w", moq.ErrMalformed, err)
 	}
+	h.Marker = h.Size == 0 && properties.IsMarker(h.Properties)
 	if known := h.Status.Final() || h.Status == moq.StatusDoesNotExist; h.Status != moq.StatusNormal && (!known || h.Size > 0 || h.Stamped) {
 		return h, 0, fmt.Errorf("object status %d: %w", h.Status, moq.ErrMalformed)
 	}

@@ -28,6 +28,11 @@ const (
 	PropertyDynamicGroups           uint64 = 0x30 // 1: the track takes Params.NewGroup
 	PropertyGroupGap                uint64 = 0x3c // PRIOR_GROUP_ID_GAP of an object
 	PropertyObjectGap               uint64 = 0x3e // PRIOR_OBJECT_ID_GAP of an object
+
+	// These are from draft-lcurley-moq-timestamp.
+	PropertyIDTimescale  uint64 = 0x40b70 // of a track, in units a second: an object's timestamp is its group plus its id
+	PropertyTimestampTie uint64 = 0x40b72 // of an object: what to subtract from that
+	PropertyGroupEnd     uint64 = 0x40b74 // of an empty object that only tells when its group ends
 )
 
 // Properties are those of a track or an object. Senders list them upwards by

@@ -34,10 +34,11 @@ var (
 type Time struct {
 	Timestamp moqt.Optional[uint64]
 	Timescale uint64 // 0: that of the track
+	Tie       uint64 // see [moqt.PropertyTimestampTie]
 	GroupGap  uint64 // how many numbers directly below its group are unused
 }
 
-// Read sets the Properties, Stamped and Gap of an object from a block of draft v, which it does not keep. stamped: the
+// Read sets the Properties, Stamped, Gap and Marker of an object from a block of draft v, which it does not keep. stamped: the
 // frame gets the object's timestamp. A block that cannot be parsed is moqt.ErrPair.
 func Read(o *moq.Object, block []byte, v moqt.Version, stamped bool) (t Time, err error) {
 	var scratch [4]moqt.Property
@@ -51,6 +52,8 @@ func Read(o *moq.Object, block []byte, v moqt.Version, stamped bool) (t Time, er
 		return t, nil
 	}
 	t.Timescale, _ = Number(ps, moqt.PropertyTimescale, v)
+	t.Tie, _ = Number(ps, moqt.PropertyTimestampTie, v)
+	_, o.Marker = Number(ps, moqt.PropertyGroupEnd, v)
 	t.GroupGap, _ = Number(ps, moqt.PropertyGroupGap, v)
 	o.Gap, _ = Number(ps, moqt.PropertyObjectGap, v)
 	if _, mandatory := Mandatory(ps, v); mandatory || o.Gap > o.ID {
@@ -72,6 +75,14 @@ func Check(block []byte) error {
 	var scratch [4]moqt.Property
 	_, err := parse(scratch[:0], block, Stored)
 	return err
+}
+
+// IsMarker reports whether stored properties are those of a [moq.Object.Marker].
+func IsMarker(stored []byte) bool {
+	var scratch [4]moqt.Property
+	ps, _ := parse(scratch[:0], stored, Stored) // see Check
+	_, ok := Number(ps, moqt.PropertyGroupEnd, Stored)
+	return ok
 }
 
 func parse(ps moqt.Properties, block []byte, v moqt.Version) (moqt.Properties, error) {

@@ -1,0 +1,82 @@
+package ietf_test
+
+import (
+	"fmt"
+	"slices"
+	"testing"
+	"testing/synctest"
+	"time"
+
+	"github.com/moqmesh/moqmesh/moq"
+	"github.com/moqmesh/moqmesh/moq/wire/lite"
+	"github.com/moqmesh/moqmesh/moq/wire/moqt"
+)
+
+// A viewer that resumes after its last group learns that the numbers up to the next one are unused.
+func TestUnusedNumbersFromTheRequestedStart(t *testing.T) {
+	for _, up := range []string{lite.V06.ALPN(), moqt.Draft22.ALPN()} {
+		synctest.Test(t, func(t *testing.T) {
+			m := newMesh(t, up, lite.V05.ALPN())
+			w := m.create(t)
+			m.relay.subscribe(t, moq.SubscribeOptions{MaxAge: time.Minute})
+			write(t, w, 0, "a")
+			w.SkipGroups(1, 999)
+			write(t, w, 1000, "b")
+			time.Sleep(time.Second)
+			sub := m.viewer.subscribe(t, moq.SubscribeOptions{MaxAge: time.Minute, Start: moq.Start{Kind: moq.StartAt, Group: 1}})
+			time.Sleep(time.Second)
+			if r, _ := sub.Track().Unused(0); r != (moq.GroupRange{First: 1, Last: 999}) || !slices.Equal(groups(t, sub), []string{"b"}) {
+				t.Errorf("from a publisher on %s, the viewer knows %v as unused", up, r)
+			}
+		})
+	}
+}
+
+// The ids of a track count its time, and an empty object marks the end of each group.
+func TestTrackThatIsNumberedByTime(t *testing.T) {
+	throughRelays(t, func(t *testing.T, c *chain) {
+		p := c.publish(moqt.Draft22, moqt.Properties{{ID: moqt.PropertyIDTimescale, Number: 1_000_000}})
+		viewer, frames := c.view(moqt.Draft22, moqt.Params{}), c.viewFrames()
+		var sent []item
+		for _, group := range []uint64{0, 100_000} {
+			var first string
+			if group > 0 {
+				first = encoded(moqt.Property{ID: moqt.PropertyGroupGap, Number: 99_999})
+			}
+			objects := []item{
+				{id: 0, payload: "a", properties: first},
+				{id: 40_000, payload: "b"},
+				{id: 40_001, payload: "c", properties: encoded(moqt.Property{ID: moqt.PropertyTimestampTie, Number: 1})},
+				{id: 100_000, properties: encoded(moqt.Property{ID: moqt.PropertyGroupEnd})},
+			}
+			for i, o := range objects {
+				o.group, o.endsGroup = group, true
+				if sent = append(sent, o); i < len(objects)-1 {
+					p.send(o)
+				} else {
+					p.sendLast(o)
+				}
+			}
+			pass(100 * time.Millisecond)
+		}
+		var got []string
+		for r, ok := frames.Next(); ok; r, ok = frames.Next() {
+			for {
+				part, state, ok, err := r.Next()
+				if check(t, err); !ok {
+					got = append(got, fmt.Sprint(state == moq.Done))
+					break
+				}
+				got = append(got, fmt.Sprintf("%d %s", part.Timestamp, part.Payload))
+			}
+		}
+		if want := []string{"0 a", "40000 b", "40000 c", "true", "100000 a", "140000 b", "140000 c", "true"}; !slices.Equal(got, want) {
+			t.Errorf("over moq-lite the frames and ends are %q, want %q", got, want)
+		}
+		info, err := frames.Track().Info(t.Context())
+		if r, _ := frames.Track().Unused(0); err != nil || info.Timescale != 1_000_000 || r != (moq.GroupRange{First: 1, Last: 99_999}) {
+			t.Errorf("the track has %+v and the unused numbers %v: %v", info, r, err)
+		}
+		sameObjects(t, "the viewer", viewer.objects(), sent)
+	})
+}
