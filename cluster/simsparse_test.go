@@ -31,7 +31,8 @@ func readSparse(t *testing.T, origin *moq.Origin, c *client.Client) (got sparseR
 	how := client.ReadOptions{Fetch: true, OnGap: func(g client.Gap) { got.gaps = append(got.gaps, g) }}
 	wanted := moq.SubscribeOptions{MaxAge: 30 * time.Second, Start: moq.Start{Kind: moq.StartFresh}}
 	for f, err := range how.Frames(t.Context(), moq.NewBroadcast(origin.Cache(), c.Source("cam")), moq.TrackKey{Name: "v"}, wanted) {
-		if got.err = err; err == nil {
+		got.err = err
+		if err == nil {
 			got.groups, got.last = append(got.groups, f.Group), time.Now()
 		}
 	}

@@ -8,6 +8,7 @@ import (
 	"time"
 
 	"github.com/moqmesh/moqmesh/moq"
+	"github.com/moqmesh/moqmesh/moq/session/internal/sessiontest"
 	"github.com/moqmesh/moqmesh/moq/wire/lite"
 	"github.com/moqmesh/moqmesh/moq/wire/moqt"
 )
@@ -30,6 +31,42 @@ func TestUnusedNumbersFromTheRequestedStart(t *testing.T) {
 			}
 		})
 	}
+}
+
+// The relay fetches the groups of a range from moq-lite one by one, and passes over the unused numbers.
+func TestRangeAcrossUnusedNumbers(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		c, publisher := newChain(t, 1), newSide(t, 1)
+		b := moq.NewBroadcast(publisher.origin.Cache(), nil)
+		w := sessiontest.Create(t, b)
+		publisher.origin.Publish(camera, b)
+		c.link(publisher, c.last(), defaultLink)
+		c.last().subscribe(t, moq.SubscribeOptions{MaxAge: time.Minute})
+		pass(time.Second)
+		const step = 1 << 40
+		for i := range uint64(5) {
+			if i > 0 {
+				w.SkipGroups((i-1)*step+1, i*step-1)
+			}
+			check(t, w.WriteGroup(i*step, moq.Frame{Timestamp: i, Payload: []byte("x")}))
+			pass(100 * time.Millisecond)
+		}
+		for _, cached := range []bool{true, false} {
+			for _, order := range []moqt.GroupOrder{moqt.Ascending, moqt.Descending} {
+				if !cached { // all but the newest group go
+					c.last().origin.Cache().Advance(time.Now().Add(time.Duration(order) * time.Hour))
+					c.last().origin.Cache().Advance(time.Now().Add(time.Duration(order)*time.Hour + time.Minute))
+				}
+				got, fin := c.fetchRange(c.last(), moqt.Draft22, between(1, 4*step-1), moqt.Params{GroupOrder: order}).fetchedObjects(order)
+				if len(got) != 3 || got[1].group != 2*step || !fin {
+					t.Errorf("cached %t, order %d: got %v, and FIN %t", cached, order, got, fin)
+				}
+			}
+		}
+		if n := c.last().counters.Ingress.Fetches.Load(); n != 6 {
+			t.Errorf("%d fetches, want one for each group that was not cached", n)
+		}
+	})
 }
 
 // The ids of a track count its time, and an empty object marks the end of each group.
