@@ -9,6 +9,9 @@ const USUAL = 2000;
 /** A publisher leaves out numbers if fewer than one in ADJACENT of its RECENT newest groups follow another directly. */
 const RECENT = 256, ADJACENT = 4;
 
+/** An archive lists at least every WIDEST-th group of a track that has three million, or ten weeks of video. */
+const WIDEST = 64;
+
 /** @typedef {{ time: number, group: number }} Entry */
 
 export class Timeline {
@@ -61,6 +64,15 @@ export class Timeline {
   /** The lowest listed group above one; undefined: there is none. @param {number} group */
   after(group) {
     return this.#entries[this.#count("group", group)]?.group;
+  }
+
+  /** The lowest number that is worth fetching after a group that is missing and not listed. Where a long timeline lists only every
+   * few groups, as many can lie between the hole and the next entry. @param {number} group */
+  afterHole(group) {
+    const at = this.#count("group", group), next = this.#entries[at]?.group ?? 0;
+    if (this.#sparse) return next;
+    const apart = [at - 1, at + 1].map((i) => this.#entries[i]?.group - this.#entries[i - 1]?.group || 1);
+    return next + 1 - Math.min(Math.max(...apart), WIDEST);
   }
 
   /** The lowest number from one on that is worth fetching. @param {number} group */

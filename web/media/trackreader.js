@@ -185,7 +185,7 @@ export class TrackReader {
    * many more: the relay finds the oldest that is left. @param {number} sequence */
   async #skip(sequence) {
     if (!this.#timeline.lists(sequence)) {
-      this.#next = Math.max(Number(this.#next), this.#timeline.after(sequence) ?? 0);
+      this.#next = Math.max(Number(this.#next), this.#timeline.afterHole(sequence));
       return;
     }
     if (sequence === this.#lastGroup) return;

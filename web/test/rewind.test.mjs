@@ -927,3 +927,15 @@ test("a pause late in a long group does not move the end of the seek bar back", 
   await pass(500);
   near(rewind.seekable[1], 87.5);
 });
+
+test("after a hole, the groups that a long timeline leaves out are not skipped", () => {
+  const of = (groups) => {
+    const timeline = new Timeline();
+    timeline.add(groups.map((group) => [group * 2000, [group, 0], 0]), true);
+    return timeline;
+  };
+  const newest = Array.from({ length: 300 }, (_, i) => 2000 + i);
+  assert.equal(of([0, 1, 2, ...newest]).afterHole(3), 2000);
+  assert.equal(of([0, 3, 6, 1002, 1005, ...newest]).afterHole(7), 1000);
+  assert.equal(of([0, 3, 6, ...newest]).afterHole(7), 1998);
+});

@@ -22,6 +22,9 @@ export declare class Timeline {
     lists(group: number): boolean;
     /** The lowest listed group above one; undefined: there is none. @param {number} group */
     after(group: number): number;
+    /** The lowest number that is worth fetching after a group that is missing and not listed. Where a long timeline lists only every
+     * few groups, as many can lie between the hole and the next entry. @param {number} group */
+    afterHole(group: number): number;
     /** The lowest number from one on that is worth fetching. @param {number} group */
     from(group: number): number;
     /** How long a group lasts on average. */
