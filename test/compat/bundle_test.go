@@ -44,4 +44,13 @@ func TestWebBundles(t *testing.T) {
 			t.Errorf("web/bundle/%s is out of date: run make bundle", file.Name())
 		}
 	}
+	committed, err := os.ReadDir(testtool.Root("web/bundle"))
+	if err != nil {
+		t.Fatal(err)
+	}
+	for _, file := range committed {
+		if _, err := os.Stat(filepath.Join(dir, file.Name())); err != nil {
+			t.Errorf("web/bundle/%s is made from no module: delete it", file.Name())
+		}
+	}
 }

@@ -46,10 +46,10 @@ var suites = []suite{
 		mode: static, tests: list("test/lint"), needs: list("js linters"),
 	},
 	{
-		name: "stored", about: "the stores, archives, state folders and backups of every release", tier: gate,
-		mode: processes, needs: list("curl postgres"), builds: programs,
+		name: "stored", about: "the stores, archives, state folders and backups of every release; web/bundle and web/types", tier: gate,
+		mode: processes, needs: list("curl postgres js"), builds: programs,
 		tests: list(`control:TestReleasedStores control:TestReleasedAnswers control/internal/store:TestReleasedSchemas
-			test/compat:TestReleasedArchives test/compat:TestReleasedStateFolders`),
+			test/compat:TestReleasedArchives test/compat:TestReleasedStateFolders test/compat:TestWebBundles test/compat:TestWebTypes`),
 	},
 	{
 		name: "canaries", about: "real programs at their defaults", tier: gate,
