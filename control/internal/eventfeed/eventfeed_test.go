@@ -397,3 +397,35 @@ func TestLastEventOfAnotherInstanceIsPublished(t *testing.T) {
 	source.stop()
 	v.expect(t, first, last)
 }
+
+// A ticket for one show must not get the events of the show before, whether they are still running or lie ahead.
+func TestLaterShowInheritsNoEvents(t *testing.T) {
+	began := time.Now().Add(-10 * time.Minute)
+	for name, c := range map[string]struct {
+		previous, first frameTime
+		want            []string
+	}{
+		"another run":                    {frameTime{"r1", time.Minute, began.Add(time.Minute)}, frameTime{"r2", 0, time.Now()}, nil},
+		"timestamps that go on":          {frameTime{"", time.Minute, began.Add(time.Minute)}, frameTime{"", 10 * time.Minute, time.Now()}, nil},
+		"the same run after an outage":   {frameTime{"r1", time.Minute, began.Add(time.Minute)}, frameTime{"r1", 10 * time.Minute, time.Now()}, []string{"running", "planned"}},
+		"a takeover":                     {frameTime{"r1", 10 * time.Minute, time.Now()}, frameTime{"r2", 0, time.Now()}, []string{"planned"}},
+		"the same run after a restart":   {frameTime{}, frameTime{"", 10 * time.Minute, time.Now()}, []string{"running", "planned"}},
+		"new timestamps after a restart": {frameTime{}, frameTime{"", 0, time.Now()}, []string{"planned"}},
+	} {
+		t.Run(name, func(t *testing.T) {
+			s := newSite(t)
+			table := s.store.TimedEvents()
+			for i, id := range []string{"running", "planned"} {
+				at := time.Duration(i) * 30 * time.Minute
+				e := events.Event{ID: id, Type: "test", Run: c.previous.run, Duration: time.Hour}
+				must(t, table.Add(t.Context(), began, store.TimedEvent{Event: e, Stream: s.stream.ID, Time: at, Due: began.Add(at)}, 10))
+			}
+			must(t, newFeed(Config{Store: s.store}, nil, s.stream).carryOver(t.Context(), c.first, c.previous))
+			kept, err := table.After(t.Context(), s.stream.ID, c.first.run, 0)
+			must(t, err)
+			if !slices.EqualFunc(kept, c.want, func(e store.TimedEvent, id string) bool { return e.ID == id }) {
+				t.Errorf("the run has %+v, want %q", kept, c.want)
+			}
+		})
+	}
+}

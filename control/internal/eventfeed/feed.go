@@ -15,6 +15,7 @@ import (
 	"github.com/moqmesh/moqmesh/control/internal/store"
 	"github.com/moqmesh/moqmesh/internal/backoff"
 	"github.com/moqmesh/moqmesh/internal/media/events"
+	"github.com/moqmesh/moqmesh/internal/media/timeline"
 	"github.com/moqmesh/moqmesh/internal/sidepath"
 	"github.com/moqmesh/moqmesh/internal/timing"
 	"github.com/moqmesh/moqmesh/moq"
@@ -217,22 +218,36 @@ type position struct {
 // epoch returns when the media time was 0, if it has run evenly.
 func (t frameTime) epoch() time.Time { return t.arrived.Add(-t.media) }
 
-// carryOver gives a run the events that earlier ones did not reach.
+// carryOver gives a run the events that earlier ones of its show did not reach. It gets none of an earlier show, which had other
+// viewers.
 func (f *feed) carryOver(ctx context.Context, first, previous frameTime) error {
 	ctx, cancel := context.WithTimeout(ctx, storeTimeout)
 	defer cancel()
-	if first.run == "" && previous.run == "" && first.media < previous.media-restartStep {
-		// Each instance has its own delay, so the line between the two publishers is drawn halfway.
-		between := previous.epoch().Add(first.epoch().Sub(previous.epoch()) / 2)
-		if err := f.cfg.Store.TimedEvents().Disown(ctx, f.stream.ID, between); err != nil {
-			return err
-		}
+	if err := f.partRuns(ctx, first, previous); err != nil {
+		return err
 	}
 	since := previous.arrived
 	if since.IsZero() {
 		since = first.arrived
 	}
 	return f.cfg.Store.TimedEvents().CarryOver(ctx, first.arrived, f.stream.ID, first.run, first.media, since)
+}
+
+// partRuns takes away the events that a run would otherwise mistake for its own, or inherit from another show.
+func (f *feed) partRuns(ctx context.Context, first, previous frameTime) error {
+	table := f.cfg.Store.TimedEvents()
+	switch known := !previous.arrived.IsZero(); {
+	case first.run != "" && first.run == previous.run:
+	case known && first.arrived.Sub(previous.arrived) > timeline.MaxBreak:
+		return table.EndShow(ctx, f.stream.ID, first.run, previous.arrived.Add(timeline.MaxBreak/2))
+	case first.run != "" || previous.run != "":
+	case !known:
+		return table.Disown(ctx, f.stream.ID, first.epoch().Add(-timeline.MaxBreak))
+	case first.media < previous.media-restartStep:
+		// Each instance has its own delay, so the line between the two publishers is drawn halfway.
+		return table.Disown(ctx, f.stream.ID, previous.epoch().Add(first.epoch().Sub(previous.epoch())/2))
+	}
+	return nil
 }
 
 // write reads the events after a position, moves it, and publishes those that are due. If the store is down, it stays behind.

@@ -125,6 +125,15 @@ func (s TimedEvents) Disown(ctx context.Context, stream string, epoch time.Time)
 	})
 }
 
+// EndShow deletes the events of a stream that were added before a time, except those of the run that is live, if it has a name.
+func (s TimedEvents) EndShow(ctx context.Context, stream, run string, before time.Time) error {
+	return s.db.changeUnsynced(ctx, "delete events", func(tx *sql.Tx) error {
+		const earlier = `DELETE FROM timed_events WHERE stream = $1 AND (run <> $2 OR run = '') AND sequence < $3` // see Add
+		_, err := tx.ExecContext(ctx, earlier, stream, run, before.UnixMicro())
+		return err
+	})
+}
+
 // forgetTimedEvents deletes the events that are past their retention.
 func forgetTimedEvents(ctx context.Context, tx *sql.Tx, now time.Time) error {
 	_, err := tx.ExecContext(ctx, `DELETE FROM timed_events WHERE ends_ms <= $1`, retained(now))

@@ -19,6 +19,7 @@ func timedEvent(v Stream, id any, due time.Time) TimedEvent {
 func testTimedEvents(t *testing.T, s *Store) {
 	ctx, table, v := t.Context(), s.TimedEvents(), addStream(t, s, nil, nil)
 	shown, overdue, later := timedEvent(v, 1, noon), timedEvent(v, 2, noon.Add(2*time.Second)), timedEvent(v, 3, noon.Add(time.Minute))
+	later.Public = true
 	for _, e := range []TimedEvent{shown, overdue, later} {
 		must(t, table.Add(ctx, noon, e, 10))
 	}
@@ -55,6 +56,9 @@ func testTimedEvents(t *testing.T, s *Store) {
 			t.Errorf("after %v the newest are %v, %v; want %v", at, newest, err, want)
 		}
 	}
+	must(t, table.EndShow(ctx, v.ID, "second", noon.Add(time.Second)))
+	expect("first", 0)
+	expect("second", 0, overdue, later)
 	must(t, s.Prune(ctx, noon.Add(2*time.Minute), noon))
 	expect("second", 0)
 }
