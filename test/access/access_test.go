@@ -33,6 +33,7 @@ type world struct {
 	everything map[string]bool // that the relay has
 	behind     []*credential   // in the last try
 	verdicts   verdicts
+	excess     excess
 	links      map[string]*link // by run or timeline
 	joined     *joinedRelay     // nil = there is none
 }
@@ -41,6 +42,7 @@ func newWorld(t *testing.T, seed uint64) *world {
 	return &world{
 		site: newSite(t), links: make(map[string]*link), random: rand.New(rand.NewPCG(seed, 0)), sessions: make(map[*credential]*connection),
 		publishers: make(map[*show]*testproc.Process), verdicts: verdicts{open: make(map[string]int), closed: make(map[string]int)},
+		excess: excess{seen: make(map[excessKey][2]time.Time)},
 	}
 }
 
@@ -175,6 +177,7 @@ func (w *world) check() {
 		}
 		return w.try(all...)
 	})
+	w.expectNoExcessUntilExpiry()
 	w.tryFleetCalls(all)
 	w.tryAddingEvents(all)
 	w.tryAnswers(all)

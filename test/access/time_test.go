@@ -14,6 +14,7 @@ import (
 	"regexp"
 	"slices"
 	"strings"
+	"sync"
 	"testing"
 	"time"
 
@@ -239,12 +240,12 @@ func (w *world) restoreAfter(steps func()) {
 		}
 		return nil
 	})
+	w.trySeats()
 	for s := range transcoded {
 		if !s.deleted && !s.account.deleted && !s.account.suspended {
 			w.seat(s)
 		}
 	}
-	w.trySeats()
 }
 
 // TestLeaksOfTime takes the steps after which 0.5.0 showed what nobody meant it to.
@@ -323,4 +324,33 @@ func TestLeaksOfTime(t *testing.T) {
 			}
 		})
 	}
+}
+
+// excess has what tokens got against the model during one check. A ticket expires before a check gives up, and would then agree.
+type excess struct {
+	mu   sync.Mutex
+	seen map[excessKey][2]time.Time // first and last
+}
+
+type excessKey struct {
+	token *credential
+	what  string
+}
+
+func (e *excess) note(c *credential, what string) {
+	e.mu.Lock()
+	defer e.mu.Unlock()
+	key, now := excessKey{c, what}, time.Now()
+	e.seen[key] = [2]time.Time{cmp.Or(e.seen[key][0], now), now}
+}
+
+// expectNoExcessUntilExpiry: "Narrower settings apply to tokens in use", within seconds.
+func (w *world) expectNoExcessUntilExpiry() {
+	const patience, round = 30 * time.Second, 10 * time.Second // of tries
+	for key, seen := range w.excess.seen {
+		if seen[1].Sub(seen[0]) > patience && key.token.expires.Sub(seen[1]) < round {
+			w.t.Fatalf("LEAK: %s kept %s until it expired", key.token, key.what)
+		}
+	}
+	clear(w.excess.seen)
 }

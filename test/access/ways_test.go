@@ -110,6 +110,9 @@ func (s *show) path() string { return s.stream().account.scope + "/" + s.name }
 
 func (t *trial) expect(way, what string, got, want bool) {
 	t.verdicts.note(way, got)
+	if got && !want {
+		t.excess.note(t.token, way+" of "+what)
+	}
 	if got != want {
 		t.mu.Lock()
 		defer t.mu.Unlock()
