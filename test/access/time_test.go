@@ -234,7 +234,16 @@ func (w *world) restoreAfter(steps func()) {
 		c.lost, c.outdated = c.lost || c.from.After(before), true
 	}
 	maps.DeleteFunc(w.links, func(id string, _ *link) bool { return links[id] == nil }) // the store could not withdraw them
-	testproc.Eventually(w.t, "no stream waits for confirmation", func() error {
+	testproc.Eventually(w.t, "no key and no stream waits for confirmation", func() error {
+		for s := range transcoded {
+			_, err := request("POST", w.api+"/v1/tokens/viewer", s.account.key, fmt.Sprintf(`{"stream":%q}`, s.id))
+			if err == nil && s.account.deleted {
+				w.t.Fatalf("LEAK: the key of %s, which was deleted, works after the restore", s.account.scope)
+			}
+			if strings.Contains(fmt.Sprint(err), "restore_unconfirmed") {
+				return err
+			}
+		}
 		if list, err := request("GET", w.api+"/v1/streams", operatorKey, ""); err != nil || strings.Contains(list, "unconfirmed") {
 			return errors.Join(err, testproc.ErrNotYet)
 		}
