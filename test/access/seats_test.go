@@ -92,7 +92,10 @@ func (w *world) trySeats() {
 			b, _, err := client.Find(ctx, pair[i].origin, s.path())
 			w.must(err)
 			watching.Go(func() {
-				for range client.Frames(ctx, b, moq.TrackKey{Name: "video"}, moq.SubscribeOptions{}) {
+				for _, err := range client.Frames(ctx, b, moq.TrackKey{Name: "video"}, moq.SubscribeOptions{}) {
+					if err != nil { // the viewer was pushed out, or has left
+						return
+					}
 				}
 			})
 		}
