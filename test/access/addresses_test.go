@@ -38,7 +38,7 @@ func (w *world) tryWithoutToken() (wrong error) {
 				w.t.Fatalf("LEAK without a token: %s, run %s, of the stream %s", s.path(), s.run, s.stream().id)
 			}
 			// An HLS server keeps the end of a show, and a new owner's address opens with the handover.
-			optional := s.stream().public && s.stream().offersHLS() && !s.stream().deleted && !a.suspended && !a.deleted && !s.live() || s.lasting() && a.held(s.name)
+			optional := s.stream().needsNoToken() && !s.stream().deleted && !a.suspended && !a.deleted && !s.live() || s.lasting() && a.held(s.name)
 			wrong = errors.Join(wrong, w.compare("lasting HLS", s.path(), got, optional && got || !optional && s.lasting()))
 			w.tryBeforeOpening(s, "")
 			wrong = errors.Join(wrong, w.tryThumbnailWithoutToken(s))

@@ -217,9 +217,12 @@ func (a *account) erase(named func(*show) bool) {
 	}
 }
 
-// lasting: "A public stream's HLS address needs no token. It opens the broadcast that has the stream's own name, live."
+// needsNoToken: "A public stream's live HLS address needs no token, unless it has seats."
+func (s *stream) needsNoToken() bool { return s.public && !s.limited && s.offersHLS() }
+
+// lasting: "It opens the broadcast that has the stream's own name, live."
 func (s *show) lasting() bool {
-	return s.live() && s.stream().public && s.stream().offersHLS() && s.name == s.stream().name
+	return s.live() && s.stream().needsNoToken() && s.name == s.stream().name
 }
 
 // clips: "The account's key gets a clip of any of its recordings."
