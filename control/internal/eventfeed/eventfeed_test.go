@@ -403,14 +403,20 @@ func TestLaterShowInheritsNoEvents(t *testing.T) {
 	began := time.Now().Add(-10 * time.Minute)
 	for name, c := range map[string]struct {
 		previous, first frameTime
+		restarted       bool // the API knows of previous only what is in the store
 		want            []string
 	}{
-		"another run":                    {frameTime{"r1", time.Minute, began.Add(time.Minute)}, frameTime{"r2", 0, time.Now()}, nil},
-		"timestamps that go on":          {frameTime{"", time.Minute, began.Add(time.Minute)}, frameTime{"", 10 * time.Minute, time.Now()}, nil},
-		"the same run after an outage":   {frameTime{"r1", time.Minute, began.Add(time.Minute)}, frameTime{"r1", 10 * time.Minute, time.Now()}, []string{"running", "planned"}},
-		"a takeover":                     {frameTime{"r1", 10 * time.Minute, time.Now()}, frameTime{"r2", 0, time.Now()}, []string{"planned"}},
-		"the same run after a restart":   {frameTime{}, frameTime{"", 10 * time.Minute, time.Now()}, []string{"running", "planned"}},
-		"new timestamps after a restart": {frameTime{}, frameTime{"", 0, time.Now()}, []string{"planned"}},
+		"another run":                  {frameTime{"r1", time.Minute, began.Add(time.Minute)}, frameTime{"r2", 0, time.Now()}, false, nil},
+		"timestamps that go on":        {frameTime{"", time.Minute, began.Add(time.Minute)}, frameTime{"", 10 * time.Minute, time.Now()}, false, nil},
+		"the same run after an outage": {frameTime{"r1", time.Minute, began.Add(time.Minute)}, frameTime{"r1", 10 * time.Minute, time.Now()}, false, []string{"running", "planned"}},
+		"a takeover":                   {frameTime{"r1", 10 * time.Minute, time.Now()}, frameTime{"r2", 0, time.Now()}, false, []string{"planned"}},
+
+		"another run after a restart":                 {frameTime{"r1", time.Minute, began.Add(time.Minute)}, frameTime{"r2", 0, time.Now()}, true, nil},
+		"another show without a run after a restart":  {frameTime{"", time.Minute, began.Add(time.Minute)}, frameTime{"", 0, time.Now()}, true, nil},
+		"the same run after a long outage of the API": {frameTime{"r1", time.Minute, began.Add(time.Minute)}, frameTime{"r1", 10 * time.Minute, time.Now()}, true, []string{"running", "planned"}},
+		"a takeover during a restart":                 {frameTime{"r1", 10 * time.Minute, time.Now()}, frameTime{"r2", 0, time.Now()}, true, []string{"planned"}},
+		"the same run after a restart":                {frameTime{"", 10 * time.Minute, time.Now()}, frameTime{"", 10 * time.Minute, time.Now()}, true, []string{"running", "planned"}},
+		"new timestamps after a restart":              {frameTime{"", 10 * time.Minute, time.Now()}, frameTime{"", 0, time.Now()}, true, []string{"planned"}},
 	} {
 		t.Run(name, func(t *testing.T) {
 			s := newSite(t)
@@ -419,6 +425,10 @@ func TestLaterShowInheritsNoEvents(t *testing.T) {
 				at := time.Duration(i) * 30 * time.Minute
 				e := events.Event{ID: id, Type: "test", Run: c.previous.run, Duration: time.Hour}
 				must(t, table.Add(t.Context(), began, store.TimedEvent{Event: e, Stream: s.stream.ID, Time: at, Due: began.Add(at)}, 10))
+			}
+			if c.restarted {
+				must(t, table.NoteAired(t.Context(), s.stream.ID, c.previous.run, c.previous.arrived))
+				c.previous = frameTime{}
 			}
 			must(t, newFeed(Config{Store: s.store}, nil, s.stream).carryOver(t.Context(), c.first, c.previous))
 			kept, err := table.After(t.Context(), s.stream.ID, c.first.run, 0)

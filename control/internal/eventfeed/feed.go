@@ -188,6 +188,8 @@ func (f *feed) publish(ctx context.Context, out timelines, known frameTime) erro
 	at := position{run: first.run, behind: true}
 	advance := time.NewTicker(advancePeriod)
 	defer advance.Stop()
+	aired := time.NewTicker(airedPeriod)
+	defer aired.Stop()
 	for err == nil {
 		if at.behind {
 			err = f.write(ctx, out, &at)
@@ -197,6 +199,8 @@ func (f *feed) publish(ctx context.Context, out timelines, known frameTime) erro
 			at.behind = true
 		case <-advance.C:
 			err = cmp.Or(err, f.writeDue(out, &at), out.advance(f.clock.newest().media))
+		case <-aired.C:
+			f.noteAired(ctx, at.run)
 		case <-ctx.Done():
 			err = context.Cause(ctx)
 		}
@@ -205,6 +209,18 @@ func (f *feed) publish(ctx context.Context, out timelines, known frameTime) erro
 		err = cmp.Or(f.write(context.WithoutCancel(ctx), out, &at), err)
 	}
 	return cmp.Or(out.endGroups(), err)
+}
+
+// airedPeriod is how often the store is told that a run with events is still live.
+const airedPeriod = 15 * time.Second
+
+// noteAired lets an instance that has not seen the run tell a takeover from a later show.
+func (f *feed) noteAired(ctx context.Context, run string) {
+	noting, cancel := context.WithTimeout(ctx, storeTimeout)
+	defer cancel()
+	if err := f.cfg.Store.TimedEvents().NoteAired(noting, f.stream.ID, run, f.clock.newest().arrived); err != nil && ctx.Err() == nil {
+		f.cfg.Warn(f.stream.ID, err)
+	}
 }
 
 // position is how far the events of a run have been published.
@@ -236,10 +252,20 @@ func (f *feed) carryOver(ctx context.Context, first, previous frameTime) error {
 // partRuns takes away the events that a run would otherwise mistake for its own, or inherit from another show.
 func (f *feed) partRuns(ctx context.Context, first, previous frameTime) error {
 	table := f.cfg.Store.TimedEvents()
-	switch known := !previous.arrived.IsZero(); {
+	known, ended := !previous.arrived.IsZero(), previous.arrived
+	if !known { // as after a restart of the API
+		aired, err := table.LastAired(ctx, f.stream.ID, first.arrived)
+		if err != nil {
+			return err
+		}
+		if !aired.IsZero() {
+			ended = aired.Add(airedPeriod)
+		}
+	}
+	switch {
 	case first.run != "" && first.run == previous.run:
-	case known && first.arrived.Sub(previous.arrived) > timeline.MaxBreak:
-		return table.EndShow(ctx, f.stream.ID, first.run, previous.arrived.Add(timeline.MaxBreak/2))
+	case !ended.IsZero() && first.arrived.Sub(ended) > timeline.MaxBreak:
+		return table.EndShow(ctx, f.stream.ID, first.run, ended.Add(timeline.MaxBreak/2))
 	case first.run != "" || previous.run != "":
 	case !known:
 		return table.Disown(ctx, f.stream.ID, first.epoch().Add(-timeline.MaxBreak))

@@ -58,10 +58,10 @@ func (s TimedEvents) Add(ctx context.Context, now time.Time, e TimedEvent, size 
 		sequence = max(sequence+1, now.UnixMicro()) // which keeps it growing after the stream's rows have expired
 		ends := max(toMs(e.Due.Add(e.Duration)), toMs(now))
 		_, err = tx.ExecContext(ctx, `INSERT INTO timed_events
-				(stream, sequence, id, type, value, duration_ms, run, time_ms, due_ms, ends_ms, paid_ms, size, public)
-			VALUES ($1, $2, $3, $4, $5, $6, $7, $8, $9, $10, $11, $12, $13)`,
+				(stream, sequence, id, type, value, duration_ms, run, time_ms, due_ms, ends_ms, paid_ms, size, public, aired_ms)
+			VALUES ($1, $2, $3, $4, $5, $6, $7, $8, $9, $10, $11, $12, $13, $14)`,
 			e.Stream, sequence, e.ID, e.Type, string(e.Value), e.Duration.Milliseconds(), e.Run, e.Time.Milliseconds(),
-			toMs(e.Due), ends, paid, size, flag(e.Public))
+			toMs(e.Due), ends, paid, size, flag(e.Public), toMs(now))
 		return err
 	})
 }
@@ -123,6 +123,22 @@ func (s TimedEvents) Disown(ctx context.Context, stream string, epoch time.Time)
 		_, err := tx.ExecContext(ctx, disown, replacedRun, stream, toMs(epoch))
 		return err
 	})
+}
+
+// NoteAired records that a stream's run was live at a time.
+func (s TimedEvents) NoteAired(ctx context.Context, stream, run string, at time.Time) error {
+	return s.db.changeUnsynced(ctx, "note that a run is live", func(tx *sql.Tx) error {
+		_, err := tx.ExecContext(ctx, `UPDATE timed_events SET aired_ms = $1 WHERE stream = $2 AND run = $3`, toMs(at), stream, run)
+		return err
+	})
+}
+
+// LastAired returns when a stream was last known to be live, by the events that were added before a time; zero = unknown.
+func (s TimedEvents) LastAired(ctx context.Context, stream string, before time.Time) (time.Time, error) {
+	var at sql.Null[int64]
+	const last = `SELECT MAX(aired_ms) FROM timed_events WHERE stream = $1 AND sequence < $2` // see Add
+	err := s.db.read.QueryRowContext(ctx, last, stream, before.UnixMicro()).Scan(&at)
+	return timeOrZero(at), explain("read events", err)
 }
 
 // EndShow deletes the events of a stream that were added before a time, except those of the run that is live, if it has a name.
