@@ -117,7 +117,7 @@ func (s *Server) wire(proxies forwarded.Proxies, guard webhook.Guard) {
 	}
 	s.answers.Region = s.usage.regionOf
 	s.usage.writer = ledger.NewWriter(s.store.Ledger(), s.usage.booked)
-	s.uploads = uploadAPI{s.usage, s.store, s.log, evidenceAPI{s.docs, s.recorder, new(quality.Clocks), s.metrics.refuseEvidence}}
+	s.uploads = uploadAPI{s.usage, s.store, s.docs, s.log, evidenceAPI{s.docs, s.recorder, new(quality.Clocks), s.metrics.refuseEvidence}}
 	s.desk = desk{
 		&accountPages{store: s.store, accounts: s.accounts}, s.audit, s.players, s.relays, s.tokens, s.streams, s.costs,
 		s.docs, s.tracker, &s.operators, s.explain, new(recentCosts),

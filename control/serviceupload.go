@@ -7,6 +7,7 @@ import (
 	"net/http"
 	"time"
 
+	"github.com/moqmesh/moqmesh/control/internal/agentdocs"
 	"github.com/moqmesh/moqmesh/control/internal/store"
 	"github.com/moqmesh/moqmesh/internal/controlapi/apitypes"
 )
@@ -18,6 +19,7 @@ const maxUploadBody = 16 << 20
 type uploadAPI struct {
 	usage    *usageAPI
 	store    *store.Store
+	docs     *agentdocs.Cache
 	log      *slog.Logger
 	evidence evidenceAPI
 }
@@ -43,6 +45,9 @@ func (s uploadAPI) upload(ctx context.Context, in *serviceUpload) (*uploadReceip
 			return nil, err
 		}
 		receipt.Inventory = &orders
+		if known := s.docs.Snapshot(); known != nil && known.Unconfirmed { // the report may have confirmed the store
+			s.docs.RefreshNow(ctx)
+		}
 	}
 	if err := s.storeSessions(ctx, in.ID, in.Body.Sessions); err != nil {
 		return nil, err
