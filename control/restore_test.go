@@ -204,3 +204,57 @@ func TestNoCredentialCountsUntilARestoreIsConfirmed(t *testing.T) {
 		i.confirmRestore()
 	}
 }
+
+// The archive's copy is lost, so the operator repeats the withdrawals. They also reach the tokens that the backup lacks.
+func TestWithdrawalsThatAreRepeatedByHand(t *testing.T) {
+	cfg := settings(t)
+	i := start(t, cfg)
+	scope, key := i.account()
+	admit := func(stream string) string {
+		return read[Descriptor](i.call("POST", "/v1/play/"+stream+"/admit", "", "").want(200)).Token
+	}
+	closing, kicking, other := i.stream(key, `{"namespace":"a","public":true}`), i.stream(key, `{"namespace":"b"}`), i.stream(key, `{"namespace":"c"}`)
+	cam := read[Stream](i.call("POST", "/v1/streams", key, `{"namespace":"cam","with_key":true}`).want(201))
+	encode := func() string {
+		return read[Descriptor](i.call("POST", "/v1/tokens/ingest", cam.Key, "").want(200)).Token
+	}
+	secondKey := read[struct{ ID, Key string }](i.call("POST", "/v1/accounts/"+scope+"/keys", testOperator, "").want(201))
+	early := admit(closing)
+	encode()
+	var backup bytes.Buffer
+	if err := i.s.store.Backup(t.Context(), time.Now(), &backup); err != nil {
+		t.Fatal(err)
+	}
+	single, last := i.issue("viewer", key, other, ""), i.issue("viewer", secondKey.Key, other, "").Token
+	closed := map[string]string{
+		"anonymous viewer from before": early, "anonymous viewer from after": admit(closing),
+		"kicked viewer": i.issue("viewer", key, kicking, "").Token, "viewer who is kicked by id": single.Token,
+	}
+	i.stop()
+
+	cfg.Store = restored(t, backup.Bytes())
+	restoredAt := time.Now().Unix()
+	i = start(t, cfg)
+	i.call("PATCH", "/v1/streams/"+closing, testOperator, `{"public":false}`).want(200)
+	i.call("DELETE", "/v1/streams/"+kicking+"/viewers", testOperator, "").want(204)
+	i.call("DELETE", "/v1/tokens/"+single.TokenID, testOperator, "").want(204)
+	if opened := i.confirmRestore(); len(opened) > 0 {
+		t.Errorf("%v are public again", opened)
+	}
+	for who, jwt := range closed {
+		if i.accepted(jwt) {
+			t.Errorf("relays accept the %s", who)
+		}
+	}
+	if !i.accepted(last) {
+		t.Error("relays refuse a ticket that nothing has withdrawn")
+	}
+	i.call("DELETE", "/v1/accounts/"+scope+"/keys/"+secondKey.ID, testOperator, "").want(204)
+	if i.accepted(last) {
+		t.Error("relays accept the ticket of a key that is withdrawn after the confirmation")
+	}
+	eventually(t, "the next second", func() bool { return time.Now().Unix() > restoredAt })
+	if !i.accepted(encode()) {
+		t.Error("an encoder with a valid key gets a token that relays refuse")
+	}
+}

@@ -8,8 +8,6 @@ import (
 	"time"
 
 	"github.com/moqmesh/moqmesh/internal/controlapi/apitypes"
-	"github.com/moqmesh/moqmesh/internal/controlapi/tokenid"
-	"github.com/moqmesh/moqmesh/internal/rights"
 )
 
 // reapplyMissing applies the withdrawals of a report that the store lacks, and returns them. Once an archive has given back all up
@@ -24,7 +22,8 @@ func (s *Store) reapplyMissing(
 		if err := s.reapply(ctx, now, w, newKey); err != nil && !errors.Is(err, ErrNotFound) { // it is about something that the backup lacks
 			return nil, err
 		}
-		if err := s.change(ctx, "save withdrawal", func(tx *sql.Tx) error { return saveWithdrawal(ctx, tx, now, w) }); err != nil {
+		err := s.change(ctx, "save withdrawal", func(tx *sql.Tx) error { return cmp.Or(closeLost(ctx, tx, w), saveWithdrawal(ctx, tx, now, w)) })
+		if err != nil {
 			return nil, err
 		}
 	}
@@ -55,20 +54,18 @@ func missingWithdrawals(ctx context.Context, q querier, now time.Time, kept []ap
 // reapply takes away again what a withdrawal has. It deletes no account and no stream, which an archive has no right to order: it
 // closes them instead.
 func (s *Store) reapply(ctx context.Context, now time.Time, w apitypes.Withdrawal, newKey func(time.Time) (SigningKey, error)) (err error) {
+	then := fromMs(w.At) // so that the lost tokens that were issued later stay valid
 	switch w.Kind {
 	case tokenKicked:
-		if err := s.Kick(ctx, now, w.Scope, w.ID); !errors.Is(err, ErrNotFound) {
-			return err
-		}
-		return s.closeUnknown(ctx, now, Closed{ID: w.ID, Scope: w.Scope, Issued: fromMs(w.At), Expires: fromMs(w.Until)})
+		return s.Kick(ctx, now, w.Scope, w.ID)
 	case viewersKicked:
-		return cmp.Or(s.KickViewers(ctx, now, w.Scope, w.Stream), s.closeUnknown(ctx, now, issuedBefore(w, w.Stream)))
+		return s.KickViewers(ctx, then, w.Scope, w.Stream)
 	case streamKeyRemoved:
-		return cmp.Or(s.RemoveStreamKey(ctx, now, w.Scope, w.Stream, w.ID), s.closeUnknown(ctx, now, issuedBefore(w, w.Stream)))
+		return s.RemoveStreamKey(ctx, then, w.Scope, w.Stream, w.ID)
 	case keyRetired:
 		return s.RemoveAccountKey(ctx, now, w.Scope, w.ID, true)
 	case keyRemoved:
-		return cmp.Or(s.closeAllUnknown(ctx, now, w), s.RemoveAccountKey(ctx, now, w.Scope, w.ID, false))
+		return s.RemoveAccountKey(ctx, then, w.Scope, w.ID, false)
 	case madePrivate:
 		return s.reapplyPrivate(ctx, now, w)
 	case rewindOff:
@@ -86,7 +83,7 @@ func (s *Store) reapply(ctx context.Context, now time.Time, w apitypes.Withdrawa
 	case recordingsClosed:
 		return s.Inventory().SetAllPublic(ctx, fromMs(w.At), w.Stream, false)
 	case streamRemoved:
-		return cmp.Or(s.reapplyPrivate(ctx, now, w), s.shutStream(ctx, now, w.Stream), s.closeUnknown(ctx, now, issuedBefore(w, w.Stream)))
+		return cmp.Or(s.reapplyPrivate(ctx, now, w), s.shutStream(ctx, now, w.Stream))
 	case accountStopped:
 		return s.suspend(ctx, now, w.Scope)
 	case accountRemoved:
@@ -155,8 +152,7 @@ func (s *Store) reapplyPrivate(ctx context.Context, now time.Time, w apitypes.Wi
 		if err != nil {
 			return err
 		}
-		anonymous := Closed{ID: tokenid.New(v.ID, UnknownAnonymous), Scope: v.Scope, Expires: fromMs(w.At).Add(rights.TicketLife)}
-		return cmp.Or(endAnonymousViewers(ctx, tx, now, v.ID), closeFollowers(ctx, tx, now, v.ID), addClosed(ctx, tx, anonymous), reviseStreams(ctx, tx, now))
+		return cmp.Or(endAnonymousViewers(ctx, tx, now, v.ID), closeFollowers(ctx, tx, now, v.ID), reviseStreams(ctx, tx, now))
 	})
 }
 

@@ -37,6 +37,8 @@ func (s *database) changeAccess(ctx context.Context, tx *sql.Tx, now time.Time, 
 	switch {
 	case was.Public && !v.Public:
 		v.PublicSince, err = time.Time{}, s.makePrivate(ctx, tx, now, v.ID)
+	case was.Unconfirmed && !v.Unconfirmed && !v.Public: // it has been private since the backup, but has kept its viewers
+		err = endAnonymousViewers(ctx, tx, now, v.ID)
 	case !was.Public && v.Public:
 		v.Restricted, v.PublicSince, err = true, fromMs(toMs(now)), endPrivatePeriod(ctx, tx, now, v.ID)
 	case v.Public && was.Rewind && !v.Rewind: // anonymous tokens that are still valid have the right

@@ -107,8 +107,13 @@ func (s streamTables) AddKeyToken(ctx context.Context, t Token) (Token, error) {
 		if n == 0 {
 			return ErrNotFound
 		}
+		restored, err := lostUntil(ctx, tx, t.Issued) // relays may refuse an earlier token together with the lost ones
+		if err != nil {
+			return err
+		}
+		reusable := max(toMs(t.Issued.Add(-tokenReuse)), toMs(restored.Add(time.Second)))
 		last, err := scanToken(tx.QueryRowContext(ctx, `SELECT `+tokenColumns+` FROM tokens WHERE stream = $1 AND subject = $2 AND publisher = 1
-			AND issued_ms > $3 AND issued_ms <= $4 ORDER BY issued_ms DESC LIMIT 1`, t.Stream, t.Subject, toMs(t.Issued.Add(-tokenReuse)), toMs(t.Issued)).Scan)
+			AND issued_ms > $3 AND issued_ms <= $4 ORDER BY issued_ms DESC LIMIT 1`, t.Stream, t.Subject, reusable, toMs(t.Issued)).Scan)
 		switch {
 		case err == nil:
 			t = last

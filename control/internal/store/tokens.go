@@ -129,6 +129,8 @@ func (s *Store) Kick(ctx context.Context, now time.Time, scope, id string) error
 	return s.change(ctx, "close token", func(tx *sql.Tx) error {
 		t, err := tokenByID(ctx, tx, id)
 		switch {
+		case errors.Is(err, sql.ErrNoRows) && scope == "": // not for accounts, which could fill the list with ids that never were
+			return kickLost(ctx, tx, now, id)
 		case err != nil:
 			return err
 		case scope != "" && t.Scope != scope, !now.Before(t.Expires):

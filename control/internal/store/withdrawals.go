@@ -44,7 +44,11 @@ const (
 
 // noteWithdrawal saves one that is made now. It makes a new revision, so a transaction calls it last.
 func noteWithdrawal(ctx context.Context, tx *sql.Tx, now time.Time, what apitypes.Withdrawn) error {
-	return saveWithdrawal(ctx, tx, now, apitypes.Withdrawal{Withdrawn: what, At: toMs(now)})
+	w := apitypes.Withdrawal{Withdrawn: what, At: toMs(now)}
+	if err := closeLostNow(ctx, tx, now, w); err != nil {
+		return err
+	}
+	return saveWithdrawal(ctx, tx, now, w)
 }
 
 // seatRules are the settings of a stream or an account that say whether viewers may share a seat.
