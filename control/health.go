@@ -44,7 +44,7 @@ func (s *Server) outages(now time.Time, region string) (reasons []string) {
 		reason string
 	}{
 		{!is.CutOff, "the control API is cut off"},
-		{is.Seats && s.docs.Up() && !s.docs.Snapshot().Unconfirmed, "the store seats no new viewers"},
+		{is.Seats && s.docs.Up(), "the store seats no new viewers"},
 		{is.Viewers, "no relay takes new viewers"},
 		{is.Publishers, "no relay takes publishers"},
 		{services.Serve(apitypes.IngestService, region), "no ingest works"},

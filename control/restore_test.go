@@ -197,6 +197,9 @@ func TestNoCredentialCountsUntilARestoreIsConfirmed(t *testing.T) {
 				t.Errorf("confirmed: %t, and the scope file of a running %s is replaced: %t", confirmed, who, is)
 			}
 		}
+		if status := i.call("GET", "/v1/status", "", "").want(200).body; strings.Contains(status, "waits for confirmation") == confirmed {
+			t.Errorf("confirmed: %t, and the public status is %s", confirmed, status)
+		}
 		i.s.conditions.noteUnconfirmed()
 		if raised := slices.ContainsFunc(i.fleetOverview().Conditions, func(c fleet.Raised) bool { return c.Code == condition.RestoreUnconfirmed }); raised == confirmed {
 			t.Errorf("confirmed: %t, and the condition is raised: %t", confirmed, raised)

@@ -199,5 +199,10 @@ func (c *Cache) update(ctx context.Context) error {
 		c.tracker.CloseTokens(ids)
 	}
 	c.tracker.Cordon(v.Cordons)
+	if v.Unconfirmed {
+		c.tracker.SetUnconfirmed(v.Restored)
+	} else {
+		c.tracker.SetUnconfirmed(time.Time{})
+	}
 	return nil
 }

@@ -110,7 +110,7 @@ type Serving struct {
 func (t *Tracker) Serving(now time.Time) Serving {
 	t.mu.Lock()
 	defer t.mu.Unlock()
-	is := Serving{Seats: t.trouble == nil, CutOff: t.isolated}
+	is := Serving{Seats: t.unseatedLocked() == nil, CutOff: t.isolated}
 	if t.fleet != nil {
 		is.Viewers, is.Publishers = t.fleet.Serves(now)
 		return is

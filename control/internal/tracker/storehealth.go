@@ -45,3 +45,18 @@ func (t *Tracker) RecordStore(now time.Time, err error, empty bool) []fleet.Aler
 	}
 	return []fleet.Alert{a}
 }
+
+// SetUnconfirmed records since when a restored store waits for confirmation; zero = it does not.
+func (t *Tracker) SetUnconfirmed(since time.Time) {
+	t.mu.Lock()
+	defer t.mu.Unlock()
+	t.unconfirmed = since
+}
+
+// unseatedLocked returns why the store seats nobody, for the public; nil = it does. A restore has an alert of its own.
+func (t *Tracker) unseatedLocked() *fleet.StoreTrouble {
+	if t.trouble != nil || t.unconfirmed.IsZero() {
+		return t.trouble
+	}
+	return &fleet.StoreTrouble{Reason: "the store was restored, and waits for confirmation", Since: t.unconfirmed.UTC()}
+}

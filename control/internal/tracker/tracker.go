@@ -23,28 +23,29 @@ type Tracker struct {
 	merged     atomic.Pointer[fleet.File]
 	standalone selection.Offer // what is offered without a fleet file
 
-	mu         sync.Mutex   // guards the following fields
-	fleet      *fleet.State // nil = no fleet file
-	urls       map[string]string
-	live       *live.Sessions
-	audiences  audiences
-	readers    map[string]readerList // by id of the HLS server
-	cordoned   []string
-	joined     []fleet.Joined
-	raised     []fleet.Alert           // by SetJoined
-	clocks     map[string]*fleet.Drift // of agents, without a fleet file
-	noEdgeAt   time.Time               // last time at which no edge took viewers, or this instance was cut off; zero = never
-	lastTick   time.Time               // last call of Advance; zero = not running
-	graceUntil time.Time               // until then agents may not have reported what happened while this instance was frozen or cut off
-	lastBeat   time.Time               // last heartbeat of any agent, or the start
-	store      fleet.StoreWatch
-	services   services.Alerts
-	shortages  map[string]shortageReport // by role and id of the part
-	relays     map[string]relayReport    // by id
-	hosts      services.Hosts
-	trouble    *fleet.StoreTrouble // why the store takes no changes; nil = it does
-	foreign    time.Time           // last time an agent had accounts while the store had none; zero = never
-	isolated   bool                // this instance is cut off and must not judge relays
+	mu          sync.Mutex   // guards the following fields
+	fleet       *fleet.State // nil = no fleet file
+	urls        map[string]string
+	live        *live.Sessions
+	audiences   audiences
+	readers     map[string]readerList // by id of the HLS server
+	cordoned    []string
+	joined      []fleet.Joined
+	raised      []fleet.Alert           // by SetJoined
+	clocks      map[string]*fleet.Drift // of agents, without a fleet file
+	noEdgeAt    time.Time               // last time at which no edge took viewers, or this instance was cut off; zero = never
+	lastTick    time.Time               // last call of Advance; zero = not running
+	graceUntil  time.Time               // until then agents may not have reported what happened while this instance was frozen or cut off
+	lastBeat    time.Time               // last heartbeat of any agent, or the start
+	store       fleet.StoreWatch
+	services    services.Alerts
+	shortages   map[string]shortageReport // by role and id of the part
+	relays      map[string]relayReport    // by id
+	hosts       services.Hosts
+	trouble     *fleet.StoreTrouble // why the store takes no changes; nil = it does
+	unconfirmed time.Time           // see SetUnconfirmed
+	foreign     time.Time           // last time an agent had accounts while the store had none; zero = never
+	isolated    bool                // this instance is cut off and must not judge relays
 }
 
 // Advance runs the timers of the fleet, and returns the alerts that are due. It is to be called every Period.

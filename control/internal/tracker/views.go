@@ -72,7 +72,7 @@ func (t *Tracker) Status(now time.Time) (v fleet.Status, ok bool) {
 		return v, false
 	}
 	v = t.fleet.Status(now)
-	v.CutOff, v.Store = t.isolated, t.trouble
+	v.CutOff, v.Store = t.isolated, t.unseatedLocked()
 	return v, true
 }
 
