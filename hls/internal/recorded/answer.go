@@ -149,7 +149,7 @@ func (x *rendition) fetch(s playlist.Segment) ([]parts.Part, error) {
 	if from == nil {
 		return nil, message.ErrDetached
 	}
-	made, err := upstream.FetchSegment(from.Ctx, from.Media, x.Field, s.Own(), s.Next, upstream.FetchTimeout)
+	made, err := upstream.FetchRecorded(from.Ctx, from.Media, x.Field, s.Own(), s.Next)
 	if err != nil && (message.Interrupted(err) || from.Ctx.Err() != nil || from.Media.Broadcast.Err() != nil) {
 		return nil, message.ErrDetached
 	} else if err != nil {

@@ -106,6 +106,29 @@ func TestCutSegmentIsAGap(t *testing.T) {
 	})
 }
 
+// Recording resumes with the group after the one in which it has stopped, so no missing group shows that the segment is short.
+func TestCutSegmentBeforeAWholeOneIsServed(t *testing.T) {
+	simulate(t, func(w *world) {
+		dir := t.TempDir()
+		stop := w.archive(dir)
+		e := w.publishOver("cam", path{})
+		e.step = func() time.Duration { return ms(100) }
+		e.play(7 * time.Second)
+		stop()
+		e.play(ms(800))
+		defer w.archiveSince(dir, time.Now())()
+		e.play(32 * time.Second)
+		s := w.server()
+		folder := w.folder(s, "cam/.rewind")
+		for _, segment := range w.playlist(s, folder+"media.m3u8").Segments {
+			if segment.Gap {
+				t.Errorf("segment %d is a gap", segment.Sequence)
+			}
+			w.want(s, fmt.Sprint(folder, segment.Sequence, ".m4s"), http.StatusOK)
+		}
+	})
+}
+
 // After an outage the archive gets the newest groups first. A gap in a playlist is for good, so those before must not become one.
 func TestBackfilledSegmentIsNoGap(t *testing.T) {
 	simulate(t, func(w *world) {

@@ -33,6 +33,8 @@ type Assembly struct {
 	Admit func(size int64) error
 	// Cut is given the segment as far as it has come, if the assembly fails; nil = nobody is.
 	Cut func(hlsindex.Summary, []parts.Part)
+	// MayEndEarly: if the source goes on with the next segment before this one is complete, the frames so far are the segment.
+	MayEndEarly bool
 }
 
 // Run reads the frames of the segment, and returns its parts.
@@ -61,6 +63,9 @@ func (a Assembly) Run(ctx context.Context, track *feed.Track) (_ []parts.Part, e
 				return nil, message.ErrMismatch
 			}
 			builder.Finish(next.Previous.End)
+			return builder.Parts, nil
+		case held != nil && a.MayEndEarly && span.Frames > 0 && a.Record.Reaches(next, held.Frame):
+			builder.Finish(span.Cut().End)
 			return builder.Parts, nil
 		case held != nil && (next != nil || !span.MayEndAt(held.Frame)):
 			if span.Frames == 0 && !a.Record.Begins(held.Frame) || span.Bytes+int64(held.Size) > hlsindex.MaxBytes {
@@ -147,17 +152,27 @@ func StartReader(ctx context.Context, open func(context.Context) FrameSeq, from 
 
 // FetchSegment makes a complete segment of groups that it fetches.
 func FetchSegment(ctx context.Context, source feed.Source, field hlsindex.Field, r, next *hlsindex.Record, timeout time.Duration) ([]parts.Part, error) {
-	track, err := source.Hold(r.Track)
+	return Assembly{Field: field, Record: r, Timeout: timeout}.fetch(ctx, source, next)
+}
+
+// FetchRecorded is FetchSegment for a recording, which lacks the rest of a group that an outage has cut. The segment is then shorter
+// than its playlist says.
+func FetchRecorded(ctx context.Context, source feed.Source, field hlsindex.Field, r, next *hlsindex.Record) ([]parts.Part, error) {
+	return Assembly{Field: field, Record: r, Timeout: FetchTimeout, MayEndEarly: true}.fetch(ctx, source, next)
+}
+
+func (a Assembly) fetch(ctx context.Context, source feed.Source, next *hlsindex.Record) ([]parts.Part, error) {
+	track, err := source.Hold(a.Record.Track)
 	if err != nil {
 		return nil, err
 	}
 	defer track.Close()
-	known := func() (*hlsindex.Record, <-chan struct{}) { return next, nil }
-	admit := func(size int64) error {
+	a.Next = func() (*hlsindex.Record, <-chan struct{}) { return next, nil }
+	a.Admit = func(size int64) error {
 		if size > next.Previous.Bytes { // which is what the caller has reserved
 			return message.ErrMismatch
 		}
 		return nil
 	}
-	return Assembly{Field: field, Record: r, Timeout: timeout, Next: known, Admit: admit}.Run(ctx, track)
+	return a.Run(ctx, track)
 }

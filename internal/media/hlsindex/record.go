@@ -73,6 +73,11 @@ func (r *Record) Compare(f Frame) int {
 	return cmp.Or(cmp.Compare(r.Group, f.Group), cmp.Compare(r.Frame, f.Index), cmp.Compare(r.Sample, f.Sample))
 }
 
+// Reaches reports whether a frame of the segment's track lies at or beyond the place of the next record, which may be nil.
+func (r *Record) Reaches(next *Record, f Frame) bool {
+	return next != nil && !next.Gap() && next.Track == r.Track && next.Group > r.Group && next.Compare(f) <= 0
+}
+
 // Length returns the duration of the segment, given the record that follows it.
 func (r *Record) Length(next *Record) time.Duration {
 	return Time(next.Previous.End-r.DTS, r.Timescale)
