@@ -3,6 +3,7 @@ package controlcmd
 import (
 	"context"
 	"fmt"
+	"strings"
 
 	"github.com/moqmesh/moqmesh/internal/cli"
 	"github.com/moqmesh/moqmesh/internal/controlapi"
@@ -19,11 +20,14 @@ func fleetConfirmMain(ctx context.Context, args []string, std cli.Streams) int {
 	c := newCall("moqmesh fleet confirm", "", confirmAbout)
 	return c.run(args, std, 0, func(api *controlapi.Client, _ []string) error {
 		opened, err := api.ConfirmRestore(ctx)
-		for _, path := range opened {
-			if _, err := fmt.Fprintln(std.Out, text.Printable(path)); err != nil {
-				return err
-			}
+		if err != nil {
+			return err
 		}
+		lines := []string{"Keys and tokens work. Relays learn of that within seconds."}
+		for _, path := range opened {
+			lines = append(lines, "Public again: "+text.Printable(path))
+		}
+		_, err = fmt.Fprintln(std.Out, strings.Join(lines, "\n"))
 		return err
 	})
 }

@@ -198,7 +198,7 @@ func (s *subscribe) listen(ctx context.Context, track string, segment []byte, to
 		if err == nil {
 			if groups.Skips(f.Group) {
 				s.warnings.Warn(media.Warning{
-					Kind: media.WarnDamaged, Reason: fmt.Sprintf("track %q: groups are missing", track), Advice: "use a faster connection, or raise --max-age",
+					Kind: media.WarnDamaged, Reason: fmt.Sprintf("track %q: groups are missing", track), Advice: s.warnings.gapAdvice(),
 				})
 			}
 			err = send(arrival{track: track, frame: repackage(f)})

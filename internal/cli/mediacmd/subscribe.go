@@ -12,6 +12,7 @@ import (
 	"time"
 
 	"github.com/moqmesh/moqmesh/internal/cli"
+	"github.com/moqmesh/moqmesh/internal/replay"
 	"github.com/moqmesh/moqmesh/internal/synthetic"
 	"github.com/moqmesh/moqmesh/media"
 	"github.com/moqmesh/moqmesh/moq"
@@ -129,7 +130,7 @@ func (s *subscribe) Run(ctx context.Context, std cli.Streams) (err error) {
 		defer func() { err = cmp.Or(err, file.Close()) }()
 		std.Out = file
 	}
-	l.cfg.Expect, s.warnings.log = []string{s.name}, l.cfg.Log
+	l.cfg.Expect, s.warnings.log, s.warnings.replay = []string{s.name}, l.cfg.Log, replay.Within(s.name)
 	m := &meter{}
 	p := &printer{w: std.Out, raw: s.raw, json: s.json, meter: m, now: time.Now}
 	return m.watched(ctx, l.con, !cli.IsTerminal(std.Out), func() error {

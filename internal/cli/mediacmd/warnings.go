@@ -12,6 +12,8 @@ import (
 type warningLog struct {
 	log *slog.Logger // nil = silent
 	all media.Warnings
+
+	replay bool // a recording is being read
 }
 
 // Warn implements [media.Warner].
@@ -33,8 +35,16 @@ func (l *warningLog) gap(track string, g *client.Gap) {
 	w := media.Warning{Kind: media.WarnDamaged, Reason: fmt.Sprintf("track %q: groups are left out (%s)", track, g.Reason)}
 	if l.all.Add(w) && l.log != nil {
 		l.log.Warn("frames are missing", "err", w.Reason, "group", g.First,
-			"cure", "publish more slowly, use a faster connection, or raise --max-age")
+			"cure", l.gapAdvice())
 	}
+}
+
+// gapAdvice says what to do about missing groups.
+func (l *warningLog) gapAdvice() string {
+	if l.replay {
+		return "none: they were not recorded, or are deleted"
+	}
+	return "publish more slowly, use a faster connection, or raise --max-age"
 }
 
 // summarize logs how often warnings have come again.

@@ -165,6 +165,9 @@ func (l *restoreLine) Run(ctx context.Context, std cli.Streams) error {
 	tell(std.Out, fmt.Sprintf("Restored the backup of %s into %s.", restored.Created.Format(time.RFC3339), l.options.Folder))
 	tell(std.Out, restored.Notes...)
 	tell(std.Out, "Make sure that the original is off, and start the service with 'moqmesh up' and the same --state, or 'systemctl enable --now moqmesh-up'.")
+	if restored.InPostgres() {
+		tell(std.Out, "If only PostgreSQL was lost, leave the original running, and delete this folder instead.")
+	}
 	warnOfSettings(ctx, std.Err, l.options.Folder, "the service will not start until you correct its settings")
 	return nil
 }

@@ -104,3 +104,6 @@ func (r *restoration) fillStore(ctx context.Context) error {
 	}
 	return nil
 }
+
+// InPostgres reports whether the server had its store in PostgreSQL.
+func (m Manifest) InPostgres() bool { return m.Store == postgres }
