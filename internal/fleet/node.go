@@ -199,6 +199,7 @@ type scopeSync struct {
 	wanted uint64    // revision that the agent was sent; 0 = it is up to date
 	has    uint64    // revision it had then
 	since  time.Time // when it was sent
+	agent  string    // the process that it was sent to
 	stale  bool      // not updated for too long
 }
 
@@ -209,7 +210,9 @@ func (u *scopeSync) take(now time.Time, patience time.Duration, issued uint64, b
 	case b.ScopeRev == issued, issued == 0, b.ScopeRev == 0 && b.ScopeTrouble == "": // it may have no scope file
 		*u = scopeSync{}
 	case u.wanted == 0 || b.ScopeRev != u.has:
-		*u = scopeSync{wanted: issued, has: b.ScopeRev, since: now}
+		*u = scopeSync{wanted: issued, has: b.ScopeRev, since: now, agent: b.Instance}
+	case b.Instance != u.agent && b.ScopeTrouble == "": // the one that was sent the file may have stopped before it wrote it
+		u.since, u.agent = now, b.Instance
 	case now.Sub(u.since) >= patience:
 		u.stale = true
 	}
