@@ -40,6 +40,8 @@ type Recording struct {
 	Numbers []uint64
 	// Unlisted: it has no track with listings.
 	Unlisted bool
+	// Lag is how long after its first frame a feed gets the rest of the newest group. Do not set Ended with it.
+	Lag time.Duration
 
 	mu      sync.Mutex // guards Newest, Ended and what follows
 	feeds   []*moq.TrackWriter
@@ -96,10 +98,27 @@ func (r *Recording) feedLocked(w *moq.TrackWriter) {
 	if d, _ := w.Demand(); d.Named.Set {
 		r.lowered = true
 	}
+	if r.Lag > 0 {
+		r.feedSlowlyLocked(w)
+		return
+	}
 	_ = w.WriteGroup(r.Newest, r.Frame(r.Newest, 0), r.Frame(r.Newest, 1)) // nobody may want the feed any more
 	if r.Ended {
 		w.Finish()
 	}
+}
+
+func (r *Recording) feedSlowlyLocked(w *moq.TrackWriter) {
+	g, err := w.Group(r.Newest)
+	if err != nil { // nobody wants the feed any more
+		return
+	}
+	last := r.Frame(r.Newest, 1)
+	_ = g.WriteFrame(r.Frame(r.Newest, 0)) // the feed may have ended
+	time.AfterFunc(r.Lag, func() {
+		_ = g.WriteFrame(last)
+		_ = g.Close()
+	})
 }
 
 // Grow records a group for each Every, until the recording or the test ends.

@@ -79,7 +79,11 @@ func (s *Session) fetchStandalone(ctx context.Context, m moqt.Fetch, p *fetchRep
 	if _, err := s.infoOf(ctx, t); err != nil {
 		return err
 	}
-	part, ok := before(m.Range, s.placeOf(t))
+	end := s.placeOf(t)
+	if !relative(m.Range) { // of a replay, whose newest group may be recorded whole and still be on its way here
+		end.V.Object = fetchrange.Last
+	}
+	part, ok := before(m.Range, end)
 	if !ok {
 		return errRange
 	}

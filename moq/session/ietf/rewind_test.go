@@ -68,6 +68,18 @@ func TestFetchOfAReplay(t *testing.T) {
 	})
 }
 
+// The relay has only the first frame of the newest group when it learns how far the recording goes.
+func TestFetchOfAReplayHasAllOfTheLastGroup(t *testing.T) {
+	eachDraft(t, func(t *testing.T, v moqt.Version) {
+		r := &testreplay.Recording{Newest: 2, Every: time.Second, Lag: 100 * time.Millisecond}
+		c, _ := speak(t, v, coldEdge(t, r), moqt.Setup{})
+		c.fetchReplay(between(0, 1000), moqt.Ascending)
+		if got, want := c.content(), []string{past(0, 1, 2)}; !slices.Equal(got, want) {
+			t.Errorf("got %q, want %q", got, want)
+		}
+	})
+}
+
 func TestFetchOfAReplayBackwardOrInPart(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		r := &testreplay.Recording{Newest: 9, Every: time.Second, Ended: true}
