@@ -26,7 +26,7 @@ func Root(elem ...string) string { return filepath.Join(append([]string{root}, e
 func Generated(folder string) bool {
 	name := filepath.Base(folder)
 	return name[0] == '.' || name == "node_modules" || name == "__pycache__" ||
-		folder == "bin" || folder == "dist" || folder == "interop/moqtail/target"
+		folder == "bin" || folder == "dist" || folder == "interop/moqtail/target" || folder == "interop/moqnet/target"
 }
 
 // DependOn names files and folders of the repository that another process reads for the test, or was built from; "." is all
