@@ -108,5 +108,6 @@ func (w *TrackWriter) Publisher() uint64 {
 // MayComeFrom reports whether the broadcast can be that of a publisher, see [TrackWriter.Publisher].
 func (b *Broadcast) MayComeFrom(publisher uint64) bool {
 	own := b.publisher.Load()
-	return publisher == 0 || own == 0 || own == publisher || route.IsShared(own) && route.IsShared(publisher)
+	same := route.NarrowPublisher(own) == route.NarrowPublisher(publisher)
+	return publisher == 0 || own == 0 || same || route.IsShared(own) && route.IsShared(publisher)
 }

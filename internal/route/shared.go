@@ -41,7 +41,7 @@ func ForeignID(random uint64) uint64 { return foreignMark<<sharedBits | random%(
 // Nothing tells whether two links lead to the same such relay, so each link has its own id.
 func IsForeign(relay uint64) bool { return relay>>sharedBits == foreignMark }
 
-// allBut is above all hop ids.
+// allBut is above the hop ids of all relays that have publications.
 const allBut = 1 << 63
 
 // AllBut takes the place of a relay's hop id in a request that came over the link with a foreign id. It stands for

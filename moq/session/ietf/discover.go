@@ -102,7 +102,7 @@ func (s *Session) takeNamespace(ctx context.Context, x exchange, m moqt.PublishN
 		x.cancel()
 		return nil
 	}
-	asked, leave := s.followRequest(ctx, x, func(said moqt.Message) error { return s.readvertised(x, m, said) })
+	asked, leave := s.followRequest(ctx, x, func(said moqt.Message) error { return s.readvertised(x, &m, said) })
 	defer leave()
 	<-asked.Done()
 	x.finish()
@@ -130,14 +130,15 @@ func (s *Session) assume(path string) error {
 }
 
 // readvertised handles changes of an advertised namespace. They come as an update or as another
-// advertisement.
-func (s *Session) readvertised(x exchange, m moqt.PublishNamespace, said moqt.Message) error {
+// advertisement. m keeps the current route, since an update leaves out what has not changed.
+func (s *Session) readvertised(x exchange, m *moqt.PublishNamespace, said moqt.Message) error {
 	switch said := said.(type) {
 	case moqt.PublishNamespace:
 		if err := s.authorize(s.peer.Conn.Context(), said); err != nil {
 			return err
 		}
-		return s.learn(m.Namespace, said.Route, true)
+		m.Route = said.Route
+		return s.learn(m.Namespace, m.Route, true)
 	case moqt.RequestUpdate:
 		if err := s.renew(x, said); err != nil {
 			return err
@@ -148,7 +149,9 @@ func (s *Session) readvertised(x exchange, m moqt.PublishNamespace, said moqt.Me
 		if said.Params.RouteCost.OK {
 			m.Route.Cost = said.Params.RouteCost.V
 		}
-		m.Route.Metrics = said.Params.RouteMetrics
+		if p := said.Params; p.HopPath != nil || p.RouteCost.OK || len(p.RouteMetrics) > 0 { // metrics describe one path and cost
+			m.Route.Metrics = p.RouteMetrics
+		}
 		s.learn(m.Namespace, m.Route, true)
 		_ = x.send(s.updated(said)) // followRequest notices the end of the request
 		return nil

@@ -76,6 +76,7 @@ func (s *Session) settle(peer moqt.Setup) error {
 		return err
 	}
 	s.peerSetup, s.d = peer, moqt.Settle(s.v, s.setup(), peer)
+	s.peer.WideHops = s.v.HasCluster()
 	if !s.v.HasCluster() {
 		s.d.Cluster = peer.HopID.OK // only borrowOptions sets that
 	}

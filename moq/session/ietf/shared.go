@@ -76,7 +76,7 @@ func (s *Session) namesRelay(p moqt.Params) bool { return s.routesTracks() && le
 func (s *Session) relayOf(p moqt.Params) uint64 {
 	switch {
 	case s.namesRelay(p):
-		return p.HopPath[0]
+		return min(p.HopPath[0], wire.MaxVarint) // publications name no wider id
 	case s.foreign():
 		return route.AllBut(s.foreignID)
 	}

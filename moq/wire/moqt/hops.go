@@ -15,15 +15,12 @@ func appendHops(b []byte, enc wire.Encoding, hops []uint64) []byte {
 }
 
 // hopPath reads the value of HOP_PATH and holds it to the rules: one to MaxHops
-// ids that fill the length, none above wire.MaxVarint and none twice but 0,
+// ids of up to 64 bits that fill the length, none twice but 0,
 // which stands for an unknown relay.
 func (r *reader) hopPath() (hops []uint64) {
 	r.nested(func(r *reader) {
 		for r.Len() > 0 {
 			hop := r.Varint()
-			if r.d.HopsOnly {
-				hop &= wire.MaxVarint
-			}
 			if err := checkHop(hops, hop); err != nil {
 				r.Fail(fmt.Errorf("hop %d: %w", hop, err))
 			}
@@ -41,8 +38,6 @@ func checkHop(before []uint64, hop uint64) error {
 	switch {
 	case len(before) == MaxHops:
 		return wire.ErrTooMany
-	case hop > wire.MaxVarint:
-		return wire.ErrTooLarge
 	case hop != 0 && slices.Contains(before, hop):
 		return wire.ErrDuplicate
 	default:

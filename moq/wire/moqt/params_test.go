@@ -138,19 +138,20 @@ func TestParamsRefused(t *testing.T) {
 	}
 }
 
-// Ids above the largest QUIC integer are refused; the vectors cover the other rules.
+// Hop ids have up to 64 bits; the vectors cover the other rules.
 func TestHopBounds(t *testing.T) {
 	d := Dialect{Version: Draft22, Cluster: true}
-	for in, want := range map[string]error{
-		"01c40b5709ff3fffffffffffffff": nil,
-		"01c40b5709ff4000000000000000": wire.ErrTooLarge,
+	for in, want := range map[string]uint64{
+		"01c40b5709ff3fffffffffffffff": wire.MaxVarint,
+		"01c40b5709ff4000000000000000": 1 << 62,
+		"01c40b5709ffffffffffffffffff": 1<<64 - 1,
 	} {
 		b, err := hex.DecodeString(in)
 		if err != nil {
 			t.Fatal(err)
 		}
 		r := d.reader(b)
-		if p := r.params(nil); !errors.Is(r.Close(), want) {
+		if p := r.params(nil); r.Close() != nil || len(p.HopPath) != 1 || p.HopPath[0] != want {
 			t.Errorf("%s = %v, %v, want %v", in, p.HopPath, r.Close(), want)
 		}
 	}

@@ -266,7 +266,7 @@ func (m *Setup) setOption(r *reader, id uint64) {
 	case optionMaxRequestUpdates:
 		m.MaxRequestUpdates = Some(r.Varint())
 	case optionHopID:
-		m.HopID = Some(r.hopID())
+		m.HopID = Some(r.Varint())
 	case optionRelayHops:
 		value := r.Bytes(MaxBody)
 		m.RelayHops, m.HopsOnly = relayHops(value, r.d.Version), len(value) == 0
@@ -281,17 +281,9 @@ func (m *Setup) setOption(r *reader, id uint64) {
 	}
 }
 
-func (r *reader) hopID() uint64 {
-	hop := r.Varint()
-	if hop > wire.MaxVarint {
-		r.Fail(fmt.Errorf("hop %d: %w", hop, wire.ErrTooLarge))
-	}
-	return hop
-}
-
 func relayHops(value []byte, v Version) Optional[uint64] {
 	hop, n, err := v.Encoding().Parse(value)
-	if err != nil || n == 0 || n < len(value) || hop > wire.MaxVarint {
+	if err != nil || n == 0 || n < len(value) {
 		return Optional[uint64]{}
 	}
 	return Some(hop)

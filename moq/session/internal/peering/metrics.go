@@ -31,7 +31,7 @@ func EncodeMetrics(c route.Choice) []byte {
 		flagIf(m.Pays.Set, flagPays) | flagIf(m.SendPrice.Set, flagSendPrice) | flagIf(m.Began > 0, flagBegan)
 	numbers := []uint64{flags, c.Cold, m.Price, m.Marginal, uint64(m.Unshared), m.Height, uint64(m.Free)}
 	if m.Cheapest != nil {
-		numbers = append(append(numbers, uint64(len(m.Cheapest))), m.Cheapest...)
+		numbers = append(append(numbers, uint64(len(m.Cheapest))), route.NarrowHops(m.Cheapest)...)
 	}
 	if m.Pays.Set {
 		numbers = append(numbers, m.Pays.Cost)

@@ -37,6 +37,7 @@ type Peer struct {
 	Limits   core.Limits
 	Admitted *core.Counters // those that the session began with; announcements start and end in them
 	Log      *slog.Logger
+	WideHops bool // the protocol carries hop ids of 64 bits; set before Serve
 
 	Link     Link
 	Work     Work

@@ -6,6 +6,7 @@ import (
 
 	"golang.org/x/time/rate"
 
+	"github.com/moqmesh/moqmesh/internal/route"
 	"github.com/moqmesh/moqmesh/internal/timing"
 	"github.com/moqmesh/moqmesh/moq"
 )
@@ -23,6 +24,7 @@ const (
 type Updates struct {
 	*moq.Watcher
 	pace    Pace
+	wide    bool                   // Peer.WideHops
 	rights  func() <-chan struct{} // Access.Widened
 	widened <-chan struct{}        // nil = they stay as they are
 }
@@ -33,12 +35,21 @@ func (p *Peer) Updates(prefix string, r moq.Reader) *Updates {
 	if p.Access.Peer {
 		often = updatesToRelays
 	}
-	u := &Updates{pace: Pace{rate.NewLimiter(often, updateBurst), &p.Admitted.Egress.AnnouncesLate}, rights: p.Access.Widened}
+	u := &Updates{pace: Pace{rate.NewLimiter(often, updateBurst), &p.Admitted.Egress.AnnouncesLate}, rights: p.Access.Widened, wide: p.WideHops}
 	if u.rights != nil {
 		u.widened = u.rights() // first, so that no change is missed
 	}
 	u.Watcher = p.Access.Origin.Watch(p.Path(prefix), r)
 	return u
+}
+
+// Next returns the next change, with a hop list that the peer's protocol can carry.
+func (u *Updates) Next() (moq.Event, bool) {
+	ev, ok := u.Watcher.Next()
+	if !u.wide {
+		ev.Route.Hops = route.NarrowHops(ev.Route.Hops)
+	}
+	return ev, ok
 }
 
 // Await waits for a change, and until it may be sent.
