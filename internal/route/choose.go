@@ -28,7 +28,7 @@ func (t *Table) choose(e *entry, now instant) {
 	if current == best {
 		e.dwell.better = 0
 	}
-	if current.grade > uphill || e.heightOver(current, t.cfg.Self) == e.heightOver(e.from(e.lowest.peer), t.cfg.Self) {
+	if current.grade > uphill {
 		e.lowest = current.link
 	}
 	e.why = e.reason(current)

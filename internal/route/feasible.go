@@ -124,11 +124,27 @@ func (t *Table) keepDownhill(e *entry, idleStandby uint64) {
 		)
 	})
 	own := e.heightOver(lowest, self)
-	e.lowest = lowest.link
+	e.lowest = t.cheapest(e, lowest, own).link
 	e.demote(uphill, func(r *received) bool {
 		works := idleStandby != 0 && r.partial() && r.shared() > 0 && r.chain.publisher() != idleStandby
 		return r != lowest && (t.hidesHeight(e, r) || !works && !e.below(r, own) || r.needlessDetour(lowest))
 	})
+}
+
+// cheapest returns the route that we name as the source of our height. Of the feasible ones that give the same height as lowest,
+// it is the one that a mesh without viewers takes. Neighbours break their ties by its hops, so it must not depend on who pulls.
+func (t *Table) cheapest(e *entry, lowest *received, own height) *received {
+	best := lowest
+	for i := range e.routes {
+		r := &e.routes[i]
+		if r == lowest || r.grade != feasible || e.heightOver(r, t.cfg.Self) != own || t.hidesHeight(e, r) {
+			continue
+		}
+		if order, _ := e.breakTie(r, best, (*received).cheapestHops); order < 0 {
+			best = r
+		}
+	}
+	return best
 }
 
 // needlessDetour reports whether r is more expensive than the cheapest route, while neither its link is cheaper

@@ -8,7 +8,7 @@ import (
 )
 
 // compare returns the order of preference, negative if a is better, and the rule that decided. It is never 0 for two
-// different routes. Without metrics, ties are broken as by the Rust relay, so that a mixed mesh agrees, too.
+// different routes. Ties are broken as by moq-relay 0.14 and 0.17, so that a mixed mesh agrees, too.
 func (e *entry) compare(a, b *received) (int, Reason) {
 	if c := cmp.Compare(a.presence, b.presence); c != 0 {
 		return c, Present
@@ -22,7 +22,7 @@ func (e *entry) compare(a, b *received) (int, Reason) {
 	if c := e.compareCost(a, b); c != 0 {
 		return c, Cheaper
 	}
-	return e.breakTie(a, b)
+	return e.breakTie(a, b, (*received).hops)
 }
 
 func (e *entry) order(a, b *received) int {
@@ -37,7 +37,7 @@ func (e *entry) gradeReason(a, b *received, order int) Reason {
 	bWarm, bCold := b.cost()
 	announced, why := cmp.Or(cmp.Compare(aWarm, bWarm), cmp.Compare(aCold, bCold)), Cheaper
 	if announced == 0 {
-		announced, why = e.breakTie(a, b)
+		announced, why = e.breakTie(a, b, (*received).hops)
 	}
 	switch worse := max(a.grade, b.grade); {
 	case announced == order:
@@ -65,15 +65,15 @@ func (e *entry) compareCost(a, b *received) int {
 }
 
 // breakTie orders routes of equal cost. Where prices differ by direction, it first prefers the cheaper last link: more of
-// that route can be shared, so the next relay gets the broadcast for less.
-func (e *entry) breakTie(a, b *received) (int, Reason) {
+// that route can be shared, so the next relay gets the broadcast for less. hops returns the list whose length counts.
+func (e *entry) breakTie(a, b *received, hops func(*received) []uint64) (int, Reason) {
 	if c := cmp.Compare(a.unsharedPrice(), b.unsharedPrice()); c != 0 && e.sendPrice != 0 {
 		return c, Cheaper
 	}
 	if c := compareBool(!a.link.peer.IsLocal(), !b.link.peer.IsLocal()); c != 0 {
 		return c, Here
 	}
-	if c := cmp.Compare(len(a.chain.hops), len(b.chain.hops)); c != 0 {
+	if c := cmp.Compare(len(hops(a)), len(hops(b))); c != 0 {
 		return c, Shorter
 	}
 	if c := cmp.Compare(a.hash(e.name), b.hash(e.name)); c != 0 {
@@ -81,6 +81,8 @@ func (e *entry) breakTie(a, b *received) (int, Reason) {
 	}
 	return cmp.Compare(b.arrival, a.arrival), Newest
 }
+
+func (r *received) hops() []uint64 { return r.chain.hops }
 
 func compareBool(a, b bool) int {
 	switch {
@@ -95,17 +97,14 @@ func compareBool(a, b bool) int {
 // hash breaks ties between forwarded routes. Routes of clients have none: of two sessions of a
 // publisher the newer one wins.
 //
-// A route with metrics is hashed by its neighbour alone. The other hops can depend on our own choice, because an idle
-// neighbour follows the discount that we cause elsewhere. Two routes would then win the tie in turn, for good.
+// The hop list is that of the neighbour's cheapest route, which it uses unless a discount draws it away. The hops of such a
+// detour can depend on our own choice, because an idle neighbour follows the discount that we cause elsewhere. Two routes would
+// then win the tie in turn, for good.
 func (r *received) hash(name string) uint64 {
-	hops := r.chain.hops
-	switch {
-	case !r.forwarded():
+	if !r.forwarded() {
 		return 0
-	case r.hasMetrics:
-		return wire.RouteHash(name, hops[len(hops)-1:])
 	}
-	return wire.RouteHash(name, hops)
+	return wire.RouteHash(name, r.cheapestHops())
 }
 
 // presence is how likely a route is to deliver; lower is better.

@@ -25,6 +25,7 @@ type crowd struct {
 	wide       bool  // links take up to 80 ms, not 1 to 20
 	bySender   bool  // each relay sends for one of tiedPrices, whatever links says
 	older      bool  // with bySender: a quarter of the relays know no send prices
+	plain      bool  // half of the relays have the rules of moq-relay
 }
 
 // build builds the mesh. seed determines latencies and when viewers come, within a second.
@@ -32,7 +33,11 @@ func (c crowd) build(seed uint64) *mesh {
 	rng := rand.New(rand.NewPCG(seed, 5))
 	m := newMesh(rng)
 	for _, id := range c.ids(rng) {
-		m.add(id, func() decider { return New(Config{Self: id}) })
+		if c.plain && rng.IntN(2) == 0 {
+			m.add(id, func() decider { return newPlain(id) })
+		} else {
+			m.add(id, func() decider { return New(Config{Self: id}) })
+		}
 	}
 	longest := 20
 	if c.wide {

@@ -1,11 +1,15 @@
 package route
 
 import (
+	"cmp"
 	"fmt"
 	"math/rand/v2"
+	"slices"
 	"testing"
+	"time"
 
 	"github.com/moqmesh/moqmesh/internal/test/testtool"
+	"github.com/moqmesh/moqmesh/moq/wire"
 )
 
 // tiedPrices are so few that most meshes have routes of equal cost.
@@ -26,6 +30,11 @@ func TestGridComesToRest(t *testing.T) {
 	for seed := range uint64(testtool.Rounds(100, 1000, 10_000)) {
 		grid.ranks = rand.New(rand.NewPCG(seed, 11)).Perm(grid.relays)
 		grid.restsAtAllPrices(t, seed)
+		mixed := grid
+		mixed.plain = true
+		m := mixed.build(seed)
+		m.run(10 * time.Minute) // moq-relay follows every discount, which flap damping may have to end
+		m.settles(t, int(seed))
 	}
 }
 
@@ -88,4 +97,61 @@ func TestMeshesWithTiesComeToRest(t *testing.T) {
 		c.ranks = rng.Perm(c.relays)
 		c.restsAtAllPrices(t, seed)
 	}
+}
+
+// Of equal routes, every relay takes the one whose name and hop list have the lowest hash, whichever rules its neighbours have.
+// Among our relays, one viewer does not change that. The meshes are layers of two or three relays, each linked to all of the layer before.
+func TestTiesFollowTheHashOfTheHops(t *testing.T) {
+	for seed := range uint64(testtool.Rounds(100, 1000, 10_000)) {
+		rng := rand.New(rand.NewPCG(seed, 17))
+		m, mixed, watched := newMesh(rng), seed%3 == 1, seed%3 == 2
+		var before []int
+		for depth := range 5 {
+			var layer []int
+			for range min(1+2*depth, 2+rng.IntN(2)) {
+				id := rng.Uint64()>>11 + 1
+				fresh := func() decider { return New(Config{Self: id}) }
+				if mixed && rng.IntN(2) == 0 {
+					fresh = func() decider { return newPlain(id) }
+				}
+				n := m.add(id, fresh)
+				layer = append(layer, n.at)
+				for _, up := range before {
+					l := parseLink(fmt.Sprintf("%d-%d:1", up, n.at))
+					l.delay = time.Duration(1+rng.IntN(20)) * time.Millisecond
+					m.links = append(m.links, l)
+					m.connect(l)
+				}
+			}
+			before = layer
+		}
+		m.nodes[0].publish("cam", 9, 0)
+		m.run(5 * time.Second)
+		if watched {
+			m.nodes[len(m.nodes)-1].view("cam", 1)
+		}
+		m.run(time.Minute)
+		for _, n := range m.nodes[1:] {
+			if watched && !n.carried["cam"] { // an idle relay follows the discount
+				continue
+			}
+			if got, _ := n.d.Serving("cam"); !slices.Equal(got.Hops, m.lowestHash(n.at)) {
+				t.Fatalf("seed %d: relay %d takes %v, want %v", seed, n.at, got.Hops, m.lowestHash(n.at))
+			}
+		}
+	}
+}
+
+// lowestHash returns the hop list that a relay of a layered mesh has if each takes the lowest hash.
+func (m *mesh) lowestHash(at int) []uint64 {
+	if at == 0 {
+		return []uint64{9}
+	}
+	var offers [][]uint64
+	for _, l := range m.links {
+		if l.b == at {
+			offers = append(offers, append(m.lowestHash(l.a), m.nodes[l.a].id))
+		}
+	}
+	return slices.MinFunc(offers, func(a, b []uint64) int { return cmp.Compare(wire.RouteHash("cam", a), wire.RouteHash("cam", b)) })
 }
