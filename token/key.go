@@ -70,9 +70,13 @@ func (k *Key) may(op string) bool { return slices.Contains(k.ops, op) }
 // permit refuses a scope that exceeds the ceiling of the key.
 func (k *Key) permit(s Scope) error {
 	if k.scope != nil && !k.scope.Covers(s) {
-		return refuse(AboveKey, "%s: its scope does not cover what the token grants", k)
+		return k.errAbove()
 	}
 	return nil
+}
+
+func (k *Key) errAbove() error {
+	return refuse(AboveKey, "%s: its scope does not cover what the token grants", k)
 }
 
 // ValidKeyID reports whether id may be a kid: 1 to 128 of A-Z a-z 0-9 _ and -.

@@ -16,6 +16,15 @@ const MaxBytes = 16 << 10
 // Verify returns the claims of a token that one of the keys signed and that
 // holds at now. Errors are of type *Error.
 func (s *KeySet) Verify(now time.Time, token string) (Claims, error) {
+	return s.verify(now, token, func(as Scope) Scope { return as })
+}
+
+// VerifyPrefixes is [KeySet.Verify] with [Scope.AsPrefixes] of the token's scope and of its key's.
+func (s *KeySet) VerifyPrefixes(now time.Time, token string) (Claims, error) {
+	return s.verify(now, token, Scope.AsPrefixes)
+}
+
+func (s *KeySet) verify(now time.Time, token string, read func(Scope) Scope) (Claims, error) {
 	id, err := KeyID(token)
 	if err != nil {
 		return Claims{}, err
@@ -31,7 +40,11 @@ func (s *KeySet) Verify(now time.Time, token string) (Claims, error) {
 	if err := c.CheckTime(now); err != nil {
 		return Claims{}, err
 	}
-	return c, k.permit(c.Scope)
+	c.Scope = read(c.Scope)
+	if k.scope != nil && !read(*k.scope).Covers(c.Scope) {
+		return c, k.errAbove()
+	}
+	return c, nil
 }
 
 // KeyID returns the kid in the header of a token that nobody has verified yet;

@@ -292,3 +292,27 @@ func TestScopeAt(t *testing.T) {
 		}
 	}
 }
+
+// Read as prefixes, a token still stays within its key's scope, which is read the same way.
+func TestVerifyPrefixes(t *testing.T) {
+	for _, tt := range []struct {
+		key, token      string
+		exact, prefixes bool // it is accepted
+	}{{"alice", "alice", true, true}, {"alice", "alice/cam", false, true}, {"*", "alice", true, false}, {"alice", "bob", false, false}} {
+		key, err := GenerateKey("HS256", "k", nil)
+		if err != nil {
+			t.Fatal(err)
+		}
+		signed, err := key.Sign(Claims{Scope: Scope{Publish: Patterns{{tt.token}}}})
+		if err != nil {
+			t.Fatal(err)
+		}
+		key.scope = &Scope{Publish: Patterns{{tt.key}}}
+		set := &KeySet{keys: []*Key{key}}
+		_, exact := set.Verify(time.Now(), signed)
+		c, prefixes := set.VerifyPrefixes(time.Now(), signed)
+		if (exact == nil) != tt.exact || (prefixes == nil) != tt.prefixes || tt.prefixes && !c.Publish.Match(tt.token+"/x") {
+			t.Errorf("%+v: Verify = %v, VerifyPrefixes = %v, %v", tt, exact, c.Publish, prefixes)
+		}
+	}
+}

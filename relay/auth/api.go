@@ -170,7 +170,7 @@ func (a *Authorizer) decideByAPI(ctx context.Context, now time.Time, r Request, 
 		g, err = a.certificateGrant(now, r.Certificate, path)
 		g.Tier = a.cfg.MTLSTier
 	case tok != "" && ans.keys != nil:
-		g, err = a.tokenGrant(ctx, now, tok, path, inlineKeys{ans.keys})
+		g, err = a.tokenGrant(ctx, now, tok, path, r.Role, inlineKeys{ans.keys})
 	default:
 		g, err = a.publicGrant(newViews(ans.public()), "", tok) // these are relative to the session already
 		g.Root = path

@@ -106,7 +106,7 @@ func (a *Authorizer) decide(ctx context.Context, now time.Time, r Request) (Gran
 		g.Tier = a.cfg.MTLSTier
 		return g, err
 	case tok != "" && (a.keys != nil || a.cfg.ScopeFile != nil):
-		return a.tokenGrant(ctx, now, tok, path, a.keys)
+		return a.tokenGrant(ctx, now, tok, path, r.Role, a.keys)
 	default:
 		return a.publicGrant(a.public, path, tok)
 	}
@@ -118,7 +118,7 @@ func (a *Authorizer) internal(remote netip.AddrPort) bool {
 }
 
 // tokenGrant returns the grant of a token at path.
-func (a *Authorizer) tokenGrant(ctx context.Context, now time.Time, tok, path string, keys keySource) (Grant, error) {
+func (a *Authorizer) tokenGrant(ctx context.Context, now time.Time, tok, path string, role Role, keys keySource) (Grant, error) {
 	kid, err := token.KeyID(tok)
 	if err != nil {
 		return Grant{}, err
@@ -150,10 +150,19 @@ func (a *Authorizer) tokenGrant(ctx context.Context, now time.Time, tok, path st
 	if claims.Cluster || a.isClusterToken(tok) {
 		grant = peerGrantAt
 	}
-	g, err := grant(claims.Scope, path, "token of "+cmp.Or(claims.Subject, kid, "a nameless key"))
+	admit := func(s token.Scope) (Grant, error) {
+		g, err := grant(s, path, "token of "+cmp.Or(claims.Subject, kid, "a nameless key"))
+		return g, cmp.Or(err, g.allows(role))
+	}
+	exact := scope == "" && hasExact(claims.Publish, claims.Subscribe)
+	g, err := admit(claims.Scope)
 	if err != nil {
+		if _, wider := admit(claims.AsPrefixes()); exact && wider == nil {
+			err = withPrefixesAdvice(err)
+		}
 		return Grant{}, err
 	}
+	g.Exact = exact
 	g.Expires = claims.Expires
 	g.TokenID, g.Holder, g.Scope = claims.ID, claims.Subject, scope
 	if scope != "" {
@@ -201,7 +210,16 @@ func (a *Authorizer) verify(ctx context.Context, now time.Time, tok, kid string,
 	if err != nil {
 		return c, "", err
 	}
+	if a.cfg.Prefixes {
+		c, err = set.VerifyPrefixes(now, tok)
+		return c, "", err
+	}
 	c, err = set.Verify(now, tok)
+	if err != nil && refusal(err).Code == string(token.AboveKey) {
+		if _, wider := set.VerifyPrefixes(now, tok); wider == nil {
+			err = withPrefixesAdvice(err)
+		}
+	}
 	return c, "", err
 }
 

@@ -22,13 +22,16 @@ type Config struct {
 	KeyDir string
 	// RequireExp refuses tokens that never expire.
 	RequireExp bool
+	// Prefixes reads a path without a wildcard as that path and everything below it: in tokens, in the scopes of keys, in the
+	// grants of the service at URL, and in PublicPublish and PublicSubscribe. Tokens that ScopeFile decides about stay exact.
+	Prefixes bool
 
 	// Public lists what everybody may publish and subscribe to: patterns
 	// ("anon/**") or paths of the older spelling ("anon" reads as anon/**, ""
 	// as **), which are noted.
 	Public []string
 	// PublicPublish and PublicSubscribe are the same for one direction. They
-	// are patterns only and need a wildcard.
+	// are patterns only and need a wildcard, unless Prefixes is set.
 	PublicPublish, PublicSubscribe []string
 
 	// ScopeFile returns the scope file in force. It alone decides about tokens whose kid it names;

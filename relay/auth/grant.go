@@ -18,6 +18,8 @@ type Grant struct {
 	Subscribe token.Patterns // relative to Root; nil = nothing
 	Expires   time.Time      // when the session must end; zero = never
 	Peer      bool           // the other side is a relay of this mesh
+	Upstream  bool           // that Peer is told only what is published here
+	Exact     bool           // [Config.Prefixes] is off, and would widen the patterns
 	Rewind    bool           // the patterns cover replays without naming the segment ".rewind", as those of a Peer do
 	Tier      string         // metrics tier; "" = none
 	Subject   string         // for logs: how it was authorised, and the holder or else the name of key or certificate

@@ -283,7 +283,8 @@ func (l *Lease) revalidate(ctx context.Context) LeaseEnd {
 
 // continues reports whether a session with the rights of before may go on with those of g.
 func (g Grant) continues(before Grant) bool {
-	return g.Root == before.Root && g.Peer == before.Peer && g.Publish.Covers(before.Publish) && g.Subscribe.Covers(before.Subscribe) &&
+	return g.Root == before.Root && g.Peer == before.Peer && g.Upstream == before.Upstream &&
+		g.Publish.Covers(before.Publish) && g.Subscribe.Covers(before.Subscribe) &&
 		g.replays(g.Publish).Covers(before.replays(before.Publish)) && g.replays(g.Subscribe).Covers(before.replays(before.Subscribe))
 }
 

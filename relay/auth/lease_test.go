@@ -137,6 +137,8 @@ func TestLeaseAnswers(t *testing.T) {
 		{"no body", "204 ", CodeUpstream},
 		{"unknown member, which may narrow", `200 {"subscribe":["**"],"until_noon":true}`, CodeUpstream},
 		{"mounts", `200 {"subscribe":["**"],"mounts":{"a":"b"}}`, CodeUpstream},
+		{"unknown link", `200 {"subscribe":["**"],"link":"sibling"}`, CodeUpstream},
+		{"link of no peer", `200 {"subscribe":["**"],"link":"peer","peer":false}`, CodeUpstream},
 		{"no pattern", `200 {"subscribe":["a//b"]}`, CodeUpstream},
 		{"revalidate without an end", `200 {"subscribe":["**"],"revalidate":5}`, CodeUpstream},
 		{"revalidate all the time", `200 {"subscribe":["**"],"revalidate":0,"expires":9999999999}`, CodeUpstream},

@@ -19,11 +19,14 @@ func rule(text string) (p token.Pattern, older bool, err error) {
 }
 
 // strictRule reads one entry of auth.public_subscribe or auth.public_publish, which take patterns only.
-// An entry without a wildcard is an error: most likely it is a path in the older spelling.
-func strictRule(text string) (token.Pattern, error) {
+// An entry without a wildcard is an error without Prefixes: most likely it is a path in the older spelling.
+func (c Config) strictRule(text string) (token.Pattern, error) {
 	if !strings.Contains(text, "*") {
+		if c.Prefixes {
+			return token.Below(text)
+		}
 		hint := token.Join(text, "**")
-		return token.Pattern{}, fmt.Errorf("%q has no wildcard: write %q for it and everything below", text, hint)
+		return token.Pattern{}, fmt.Errorf("%q has no wildcard: write %q for it and everything below, or set auth.prefixes", text, hint)
 	}
 	return token.ParsePattern(text)
 }
@@ -44,7 +47,7 @@ func (c Config) publicScope() (s token.Scope, notes []string, faults []Fault) {
 	}
 	strict := func(key string, texts []string, into *token.Patterns) {
 		for _, text := range texts {
-			p, err := strictRule(text)
+			p, err := c.strictRule(text)
 			if err != nil {
 				faults = append(faults, Fault{key, err})
 				continue

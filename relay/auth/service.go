@@ -25,6 +25,8 @@ type service struct {
 	node   string // our name
 	tally  *Tally
 
+	prefixes bool // Config.Prefixes
+
 	// Calls under way. New sessions have their own, so that a crowd at the door costs nobody the lease that it has.
 	door, inside chan struct{}
 }
@@ -61,7 +63,7 @@ func newService(cfg Config) (*service, error) {
 	over := base.Clone()
 	over.MaxIdleConnsPerHost = 2 * maxCalls
 	s := &service{
-		url: cfg.URL, name: source.Redact(cfg.URL), node: cfg.Node, tally: cfg.Tally,
+		url: cfg.URL, name: source.Redact(cfg.URL), node: cfg.Node, tally: cfg.Tally, prefixes: cfg.Prefixes,
 		door: make(chan struct{}, maxCalls), inside: make(chan struct{}, maxCalls),
 	}
 	if u.Scheme == "unix" {
@@ -146,7 +148,8 @@ type reply struct {
 	Expires    *uint64           `json:"expires"`   // Unix time
 	Revalidate *uint64           `json:"revalidate"`
 	Tier       string            `json:"tier"`
-	Peer       bool              `json:"peer"`
+	Peer       *bool             `json:"peer"`
+	Link       *string           `json:"link"`   // "peer" or "upstream"
 	Rewind     bool              `json:"rewind"` // the patterns cover replays without naming them
 	Label      string            `json:"label"`  // not used
 }
@@ -164,13 +167,17 @@ func (r reply) grant(path string) (g Grant, every time.Duration, err error) {
 		return g, 0, fmt.Errorf("%w: %w", errInvalid, err)
 	case len(r.Mounts) > 0:
 		return g, 0, fmt.Errorf("%w: moqmesh does not support mounts", errInvalid)
+	case r.Link != nil && *r.Link != "peer" && *r.Link != "upstream":
+		return g, 0, fmt.Errorf(`%w: link is %.32q, want "peer" or "upstream"`, errInvalid, *r.Link)
+	case r.Link != nil && r.Peer != nil && !*r.Peer:
+		return g, 0, fmt.Errorf("%w: link is set, but peer is false", errInvalid)
 	case r.Revalidate != nil && (*r.Revalidate == 0 || r.Expires == nil):
 		return g, 0, fmt.Errorf("%w: revalidate must be at least 1, and needs expires", errInvalid)
 	case len(g.Publish)+len(g.Subscribe) == 0:
 		return g, 0, fmt.Errorf("%w: nothing is granted at %q", errRefused, path)
 	}
-	g.Root, g.Tier, g.Peer, g.Subject = path, r.Tier, r.Peer, "service"
-	g.Rewind = r.Rewind
+	g.Root, g.Tier, g.Rewind, g.Subject = path, r.Tier, r.Rewind, "service"
+	g.Peer, g.Upstream = r.Link != nil || r.Peer != nil && *r.Peer, r.Link != nil && *r.Link == "upstream"
 	if r.Root != nil {
 		g.Root = token.Clean(*r.Root)
 	}
@@ -201,6 +208,10 @@ func (s *service) ask(ctx context.Context, q question) (g Grant, every time.Dura
 	if err != nil {
 		err = fmt.Errorf("ask %s: %w", s.name, err)
 	}
+	if s.prefixes {
+		g = g.AsPrefixes()
+	}
+	g.Exact = hasExact(g.Publish, g.Subscribe)
 	s.tally.called(q.Event, err)
 	return g, every, err
 }

@@ -164,6 +164,7 @@ type Auth struct {
 	Domains    []string `key:"domains" flag:"auth-domain" help:"host names under which each subdomain has its own root: b.a.HOST/x becomes a/b/x"`
 	MTLSTier   string   `key:"mtls_tier" help:"tier label in metrics for clients with a certificate, unless something else names one"`
 	RequireExp bool     `key:"require_exp" help:"refuse tokens that never expire"`
+	Prefixes   bool     `key:"prefixes" help:"let a path without a wildcard in tokens, scopes of keys, grants of auth.url and public rules include everything below it, as in moq-relay 0.22; this widens rights, but not those of a control API's tokens"`
 	// ScopeFile is written by the agent of a control API. It stands beside the others:
 	// a token whose kid it names is judged by it alone.
 	ScopeFile string `key:"scope_file" help:"file of accounts, signing keys and closed tokens that the agent of a control API writes; reloaded when it changes"`

@@ -209,7 +209,7 @@ func (c *checker) admission(a Admission) {
 // the relay to add.
 func (r Relay) Access() auth.Config {
 	a := auth.Config{
-		Key: r.Auth.Key, KeyDir: r.Auth.KeyDir, RequireExp: r.Auth.RequireExp,
+		Key: r.Auth.Key, KeyDir: r.Auth.KeyDir, RequireExp: r.Auth.RequireExp, Prefixes: r.Auth.Prefixes,
 		Public: r.Auth.Public, PublicPublish: r.Auth.PublicPublish, PublicSubscribe: r.Auth.PublicSubscribe,
 		API: r.Auth.API, URL: r.Auth.URL, Node: cmp.Or(r.Stats.Node, r.Cluster.NodeURL()), Domains: r.Auth.Domains, MTLSTier: r.Auth.MTLSTier,
 		ClientRoots: len(r.Listen.TLS.Root) > 0 || len(r.Web.HTTPS.Root) > 0,

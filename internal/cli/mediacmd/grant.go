@@ -50,7 +50,11 @@ func (p *publish) checkGrant(ctx context.Context, l *link, c *client.Client) err
 	case stream != "" && strings.HasPrefix(path, stream+"/") && outside(ask()):
 		return fmt.Errorf("%w %q: it belongs to another stream than the token, which is for %q", cli.ErrNotGranted, path, stream)
 	case readable && !granted.Match(path) && (granted.At(path) != nil || refused()): // the relay accepts a session above the grant
-		return fmt.Errorf("%w %q: the token grants %q", cli.ErrNotGranted, path, granted.Strings())
+		err := fmt.Errorf("%w %q: the token grants %q", cli.ErrNotGranted, path, granted.Strings())
+		if granted.AsPrefixes().Match(path) {
+			err = fmt.Errorf("%w; %s", err, auth.PrefixesAdvice)
+		}
+		return err
 	case jwt == "" && p.media && refused():
 		return fmt.Errorf("%w %q without a token", cli.ErrNotGranted, path)
 	}

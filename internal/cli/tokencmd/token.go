@@ -7,6 +7,7 @@ import (
 	"errors"
 	"fmt"
 	"io"
+	"slices"
 	"strconv"
 	"time"
 
@@ -107,6 +108,10 @@ func tokenSignMain(_ context.Context, args []string, std cli.Streams) int {
 		signed, err := key.Sign(claims)
 		if useless := claims.CheckTime(time.Now()); err == nil && useless != nil {
 			fmt.Fprintf(std.Err, "%s: warning: no relay takes this token now: %v\n", f.Name(), useless)
+		}
+		all := slices.Concat(scope.Publish, scope.Subscribe)
+		if i := slices.IndexFunc(all, token.Pattern.IsExact); err == nil && i >= 0 {
+			fmt.Fprintf(std.Err, "%s: warning: %q also opens every path below it at moq-relay 0.22, and at a relay with auth.prefixes\n", f.Name(), all[i])
 		}
 		return signed, err
 	}()

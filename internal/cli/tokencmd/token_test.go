@@ -65,11 +65,13 @@ func TestTokenTimes(t *testing.T) {
 		{"--expires=2 days", 0, ""},
 		{"--expires= 1d ", 0, ""},
 		{"--issued=-1h", 0, ""},
+		{"--subscribe=cam/*", 0, ""},
+		{"--subscribe=cam", 0, `warning: "cam" also opens every path below it at moq-relay 0.22`},
 		{"--expires=-1h", 0, "warning: no relay takes this token now: token-expired"},
 		{"--expires=1000000000", 0, "warning: no relay takes this token now: token-expired"},
 		{"--issued=1h", 0, "warning: no relay takes this token now: token-not-yet"},
 	} {
-		status, stdout, stderr := tool(t, "", "token", "sign", "--key", key, "--publish", "x", c.flag)
+		status, stdout, stderr := tool(t, "", "token", "sign", "--key", key, "--publish", "x/**", c.flag)
 		if status != c.status || (stdout != "") != (status == 0) || (stderr == "") != (c.message == "") || !strings.Contains(stderr, c.message) {
 			t.Errorf("sign %s = %d, %q, %q; want %d, %q", c.flag, status, stdout, stderr, c.status, c.message)
 		}

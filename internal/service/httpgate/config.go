@@ -20,6 +20,7 @@ type Auth struct {
 	KeyDir     string     `key:"key_dir" secret:"url" help:"directory or URL of keys; a token's kid names the file KID.jwk"`
 	Public     conf.Rules `key:"public" help:"patterns that everybody may watch, such as \"anon/**\""`
 	RequireExp bool       `key:"require_exp" help:"refuse tokens that never expire"`
+	Prefixes   bool       `key:"prefixes" help:"let a path without a wildcard in tokens and scopes of keys include everything below it; set it as at the relay"`
 	ScopeFile  string     `key:"scope_file" help:"file of accounts, signing keys and closed tokens that the agent of a control API writes; reloaded when it changes"`
 
 	managed bool
@@ -48,7 +49,7 @@ func (a Auth) Empty() bool {
 }
 
 func (a Auth) access(scopes func() *token.ScopeFile) auth.Config {
-	c := auth.Config{Key: a.Key, KeyDir: a.KeyDir, Public: a.Public, RequireExp: a.RequireExp, BesideRelay: true}
+	c := auth.Config{Key: a.Key, KeyDir: a.KeyDir, Public: a.Public, RequireExp: a.RequireExp, Prefixes: a.Prefixes, BesideRelay: true}
 	if a.ScopeFile != "" {
 		c.ScopeFile = scopes
 	}
