@@ -21,7 +21,11 @@ func (r *Relay) listenCerts(cfg conf.Relay) certs.Config {
 
 func (r *Relay) httpsCerts(cfg conf.Relay) certs.Config {
 	c := cfg.Web.HTTPS
-	return certs.Config{Certs: c.Cert, Keys: c.Key, Managed: r.managed(cfg), Roots: c.Root, Web: true}
+	managed := r.managed(cfg)
+	if len(c.Cert) == 0 && managed == nil && r.certs != nil {
+		managed = r.certs.Shared()
+	}
+	return certs.Config{Certs: c.Cert, Keys: c.Key, Managed: managed, Roots: c.Root, Web: true}
 }
 
 // managed returns the certificates of listen.tls.acme; nil = there are to be none.
@@ -59,7 +63,8 @@ func dialCerts(c conf.ConnectTLS) certs.ClientConfig {
 func (r *Relay) makeCerts(cfg conf.Relay) (err error) {
 	var errs []error
 	r.makeACME(cfg)
-	if cfg.Listen.Bind != "" || cfg.Listen.TCP.TLS != "" {
+	forHTTPS := cfg.Web.HTTPS.Listen != "" && len(cfg.Web.HTTPS.Cert)+len(cfg.Listen.TLS.ACME) == 0
+	if cfg.Listen.Bind != "" || cfg.Listen.TCP.TLS != "" || forHTTPS {
 		c := r.listenCerts(cfg)
 		c.Log = r.log
 		r.certs, err = certs.New(c)

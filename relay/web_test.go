@@ -392,3 +392,19 @@ func TestUnreadAnswersAreCutOff(t *testing.T) {
 		}
 	}
 }
+
+// HTTPS without a certificate of its own shows that of listen.tls, from files or generated.
+func TestHTTPSSharesTheCertificate(t *testing.T) {
+	cert, key := testcert.NewCA(t, "test CA").Server(t, "127.0.0.1").Write(t, t.TempDir(), "relay")
+	for name, own := range map[string]conf.ListenTLS{"files": {Cert: []string{cert}, Key: []string{key}}, "generated": {Generate: []string{"localhost"}}} {
+		n := start(t, func(c *conf.Relay) { c.Listen.TLS, c.Web.HTTPS.Listen = own, "127.0.0.1:0" })
+		conn, err := tls.Dial("tcp", n.Addrs()["https"].String(), &tls.Config{InsecureSkipVerify: true})
+		if err != nil {
+			t.Fatalf("%s: %v", name, err)
+		}
+		if got := certs.Fingerprint(conn.ConnectionState().PeerCertificates[0].Raw); got != strings.TrimSpace(n.certs.SHA256()) {
+			t.Errorf("%s: HTTPS shows %s, want %s", name, got, n.certs.SHA256())
+		}
+		conn.Close()
+	}
+}

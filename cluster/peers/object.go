@@ -89,6 +89,8 @@ func (o *Object) setField(name string, value json.RawMessage) error {
 		return field(name, value, &o.Upstream, "true or false")
 	case "capacity":
 		return o.setCapacity(value)
+	case "priority", "fingerprints", "root", "import", "export", "mounts", "dial", "accept", "push", "listen": // of moq-relay 0.22
+		return fmt.Errorf("%s is not supported by moqmesh", name)
 	}
 	const most = 32
 	return fmt.Errorf("unknown field %q, want url, cost, egress, token, id, upstream or capacity", name[:min(len(name), most)])

@@ -105,6 +105,9 @@ func choose(t reflect.Type, s string) (choice string, ok bool) {
 		s = cmp.Or(reflect.Zero(t).Interface().(Synonyms).Synonyms()[s], s)
 	}
 	s = strings.ReplaceAll(s, "_", "-")
+	if tolerant, ok := reflect.Zero(t).Interface().(Tolerant); ok && slices.Contains(tolerant.Tolerated(), s) {
+		return s, true
+	}
 	return s, slices.Contains(choices, s)
 }
 

@@ -108,7 +108,7 @@ func (s *Schema[T]) Keys() []Key {
 			Was: f.was,
 		}
 		for _, sp := range s.spellings {
-			if sp.field == f && sp.alias != nil && !sp.alias.silent && sp.key != "" {
+			if sp.field == f && sp.alias != nil && !sp.alias.Silent && sp.key != "" {
 				keys[i].Old = append(keys[i].Old, sp.key)
 			}
 		}

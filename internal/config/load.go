@@ -168,6 +168,10 @@ func (l *loader[T]) compare(file, env *entry) {
 }
 
 func (l *loader[T]) parse(e *entry) bool {
+	if word, ok := l.schema.options.Words[e.field.Key][lastWord(e.value)]; ok {
+		e.parsed = reflect.ValueOf(word)
+		return true
+	}
 	v, err := decode(e.field.typ, e.value)
 	if err != nil {
 		l.failValue(e, err)
@@ -178,6 +182,14 @@ func (l *loader[T]) parse(e *entry) bool {
 	}
 	e.parsed = v
 	return true
+}
+
+// lastWord returns a value as [Options.Words] spells it.
+func lastWord(v any) string {
+	if ts, ok := v.(texts); ok {
+		v = ts[len(ts)-1]
+	}
+	return strings.ToLower(fmt.Sprint(v))
 }
 
 // failValue omits the value if it may be secret.
@@ -204,7 +216,7 @@ func (l *loader[T]) conflict(a, b *entry) {
 
 // remark warns about deprecated spellings and about tables without effect.
 func (l *loader[T]) remark(e *entry) {
-	if e.alias != nil && !e.alias.silent {
+	if e.alias != nil && !e.alias.Silent {
 		l.warn(e.origin, e.key, "released spelling, write "+e.modern())
 	}
 	inert := e.field.inert

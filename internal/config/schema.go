@@ -18,6 +18,8 @@ type Options struct {
 
 	Aliases     []Alias
 	Unsupported []Unsupported
+	// Words are the values that other programs write in place of ours, by key. Each has the type of its setting.
+	Words map[string]map[string]any
 }
 
 // Alias is a deprecated spelling, which works with a warning.
@@ -28,8 +30,8 @@ type Alias struct {
 	Flag, Env string
 	// Convert converts an old value, parsed with the type of the new key; nil = no change.
 	Convert func(any) any
-
-	silent bool // no warning, so that "check --strict" still accepts the files of earlier releases
+	// Silent aliases give no warning, so that "check --strict" accepts them.
+	Silent bool
 }
 
 // Unsupported is a key of other programs that has no counterpart here.
@@ -169,7 +171,7 @@ func (s *Schema[T]) addAliases() {
 		if f.was == "" {
 			continue
 		}
-		sp := s.aliasOf(&Alias{Old: f.was, silent: true}, f)
+		sp := s.aliasOf(&Alias{Old: f.was, Silent: true}, f)
 		if sp.key == f.Key { // only the flag and the variable have changed
 			sp.key = ""
 		}

@@ -31,6 +31,9 @@ type Choice interface{ Choices() []string }
 // Synonyms is a [Choice] with other names for its values, in lower case.
 type Synonyms interface{ Synonyms() map[string]string }
 
+// Tolerant is a [Choice] that also takes values which it does not list, and leaves them to the program's own checks.
+type Tolerant interface{ Tolerated() []string }
+
 // switchValue is a [Value] whose flag may be given without a value, which means true.
 type switchValue interface{ IsBoolFlag() bool }
 

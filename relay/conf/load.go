@@ -3,6 +3,7 @@ package conf
 import (
 	"context"
 	"io"
+	"slices"
 	"strings"
 	"time"
 
@@ -45,8 +46,9 @@ func schema() *config.Schema[Relay] {
 		Program: "moqmesh-relay", Version: Build, Prefix: "MOQ_",
 		Summary:     "moqmesh-relay is a Media over QUIC relay.",
 		Example:     example,
-		Aliases:     released,
-		Unsupported: unsupported,
+		Aliases:     slices.Concat(released, renamed),
+		Unsupported: slices.Concat(unsupported, unsupportedToday),
+		Words:       words,
 	})
 }
 
@@ -106,6 +108,14 @@ func hosts(written []string) (each []string) {
 // settle applies the defaults that depend on other settings.
 func settle(r *Relay, rep *Report) {
 	r.Listen.TLS.Generate, r.Listen.TLS.ACME, r.Auth.Domains = hosts(r.Listen.TLS.Generate), hosts(r.Listen.TLS.ACME), hosts(r.Auth.Domains)
+	if tcp := &r.Listen.TCP; tcp.TLS == tlsOnBind && tcp.Bind != "" {
+		*tcp = ListenTCP{TLS: tcp.Bind}
+	}
+	dropLacking(&r.Listen.Version, "listen.version", rep)
+	dropLacking(&r.Connect.Version, "connect.version", rep)
+	if _, chosen := rep.Origins["quic.keep_alive"]; !chosen && r.QUIC.IdleTimeout > 0 && r.QUIC.KeepAlive >= r.QUIC.IdleTimeout {
+		r.QUIC.KeepAlive = r.QUIC.IdleTimeout * 3 / 10 // as the defaults are to each other
+	}
 	_, chosen := rep.Origins["listen.bind"]
 	if !chosen && (r.Listen.TCP != ListenTCP{} || r.Listen.Unix.Bind != "") {
 		r.Listen.Bind = ""

@@ -50,7 +50,7 @@ type Listen struct {
 // ListenTCP are the qmux listeners over TCP.
 type ListenTCP struct {
 	Bind config.HostPort `key:"bind" help:"TCP address for sessions in plain text; logs a warning unless it is on loopback"`
-	TLS  config.HostPort `key:"tls" help:"TCP address for sessions over TLS (tls:// URLs), with the certificates of listen.tls"`
+	TLS  config.HostPort `key:"tls" help:"TCP address for sessions over TLS (tls:// URLs), with the certificates of listen.tls; true = TLS on listen.tcp.bind"`
 }
 
 // ListenUnix is the plaintext qmux listener over a Unix socket.
@@ -138,7 +138,7 @@ type QUIC struct {
 	FastPath      bool          `key:"fast_path" help:"send stream data and handle acknowledgements on a short path that saves CPU time; turn it off to rule it out as the cause of a fault"`
 	Sockets       uint64        `key:"sockets" help:"UDP sockets that share listen.bind and the work of receiving, on Linux; 0 = one for every 2 usable cores, at most 32"`
 	IdleTimeout   time.Duration `key:"idle_timeout" help:"close a silent connection after this long; 0 = never"`
-	KeepAlive     time.Duration `key:"keep_alive" help:"ping interval of an idle connection; 0 = off"`
+	KeepAlive     time.Duration `key:"keep_alive" help:"ping interval of an idle connection; the default is lower if idle_timeout is; 0 = off"`
 	MTUDiscovery  bool          `key:"mtu_discovery" help:"use packets larger than 1200 bytes where the path allows it; off by default in programs that were not built with make, which cannot return to small packets"`
 	Congestion    Congestion    `key:"congestion_control" help:"what congestion control reacts to: longer round trips (delay) or lost packets (loss); programs that were not built with make always use loss"`
 	ReceiveWindow config.Bytes  `key:"receive_window" help:"flow control: bytes that a peer may send on all streams of a connection before this relay has read them"`
@@ -189,7 +189,7 @@ type WebHTTP struct {
 
 // WebHTTPS is the TLS listener.
 type WebHTTPS struct {
-	Listen config.HostPort `key:"listen" help:"TCP address for HTTPS; needs cert and key, or listen.tls.acme; empty = off"`
+	Listen config.HostPort `key:"listen" help:"TCP address for HTTPS; without cert and key it shows the certificates of listen.tls; empty = off"`
 	Cert   []string        `key:"cert" reload:"live" help:"PEM files of certificate chains, in the same order as key; reloaded when they change"`
 	Key    []string        `key:"key" reload:"live" help:"PEM files of private keys"`
 	Root   []string        `key:"root" reload:"live" help:"PEM files of the CAs for client certificates, which are optional"`

@@ -61,9 +61,19 @@ func (c *checker) pairs(table string, certs, keys []string) {
 		"%d certificates but %d keys in %s.key: they are paired by position", len(certs), len(keys), table)
 }
 
+func (c *checker) versions(key string, list []Version) {
+	for _, v := range list {
+		c.fail(v.lacking(), key, "%s is not supported by moqmesh", v)
+	}
+}
+
+func (t ListenTLS) certified() bool { return len(t.Cert)+len(t.Generate)+len(t.ACME) > 0 }
+
 func (c *checker) listen(l Listen) {
 	c.pairs("listen.tls", l.TLS.Cert, l.TLS.Key)
-	certified := len(l.TLS.Cert) > 0 || len(l.TLS.Generate) > 0 || len(l.TLS.ACME) > 0
+	c.versions("listen.version", l.Version)
+	c.fail(l.TCP.TLS == tlsOnBind, "listen.tcp.tls", "true needs listen.tcp.bind")
+	certified := l.TLS.certified()
 	c.fail(l.Bind != "" && !certified, "listen.bind",
 		"QUIC needs a certificate: set listen.tls.cert and listen.tls.key, listen.tls.acme, or listen.tls.generate")
 	c.fail(l.TCP.TLS != "" && !certified, "listen.tcp.tls", "needs a certificate: set listen.tls.cert and listen.tls.key, listen.tls.acme, or listen.tls.generate")
@@ -74,6 +84,7 @@ func (c *checker) listen(l Listen) {
 }
 
 func (c *checker) connect(o Connect) {
+	c.versions("connect.version", o.Version)
 	t := o.TLS
 	trusts := len(t.Root) > 0 || len(t.Fingerprint) > 0 || t.SystemRoots != nil && *t.SystemRoots
 	c.fail(t.Insecure && trusts, "connect.tls.insecure",
@@ -160,8 +171,8 @@ func (c *checker) acme(r Relay) {
 func (c *checker) web(r Relay) {
 	w := r.Web
 	c.pairs("web.https", w.HTTPS.Cert, w.HTTPS.Key)
-	c.fail(w.HTTPS.Listen != "" && len(w.HTTPS.Cert)+len(r.Listen.TLS.ACME) == 0, "web.https.listen",
-		"needs web.https.cert and web.https.key, or listen.tls.acme")
+	c.fail(w.HTTPS.Listen != "" && len(w.HTTPS.Cert) == 0 && !r.Listen.TLS.certified(), "web.https.listen",
+		"needs web.https.cert and web.https.key, or a certificate in listen.tls")
 	for _, at := range w.Ingest {
 		u, err := url.Parse(at)
 		ok := err == nil && u.Host != "" && slices.Contains([]string{"rtmp", "rtmps", "srt"}, u.Scheme)

@@ -49,7 +49,7 @@ func TestValidate(t *testing.T) {
 		"bare TLS":     {func(r *Relay) { r.Listen = Listen{TCP: ListenTCP{TLS: ":1"}} }, []string{"listen.tcp.tls: needs a certificate"}},
 		"no listener":  {func(r *Relay) { r.Listen.Bind = "" }, []string{"listen.bind: nothing to listen on"}},
 		"scope no CA":  {func(r *Relay) { r.Listen.TLS.Scopes = Scopes{"a": nil} }, []string{"listen.tls.scopes: needs listen.tls.root"}},
-		"https bare":   {func(r *Relay) { r.Web.HTTPS.Listen = ":1" }, []string{"web.https.listen: needs web.https.cert"}},
+		"https bare":   {func(r *Relay) { r.Web.HTTPS.Listen, r.Listen = ":1", Listen{TCP: ListenTCP{Bind: ":2"}} }, []string{"web.https.listen: needs web.https.cert"}},
 		"https pair":   {func(r *Relay) { r.Web.HTTPS.Cert = []string{"a"} }, []string{"web.https.cert: 1 certificates but 0 keys"}},
 		"stream only":  {func(r *Relay) { r.Listen = Listen{Unix: ListenUnix{Bind: "/run/moq"}} }, nil},
 		"insecure":     {func(r *Relay) { r.Connect.TLS.Insecure = true }, nil},
