@@ -207,6 +207,30 @@ func TestDropsThatAreUnusedNumbers(t *testing.T) {
 	}
 }
 
+// A reader finds the declaration when it gets the group. A publisher that declares nothing holds up only one group.
+func TestGroupWaitsForTheDeclarationThatItHasOvertaken(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		p := newForeignPublisher(t, time.Minute)
+		p.start(0)
+		synctest.Wait()
+		arrived := func(group uint64) bool {
+			synctest.Wait()
+			return p.reader.Track().Has(group)
+		}
+		if p.close(p.begin(1e6, 0)); arrived(1e6) {
+			t.Error("the group is there before its declaration")
+		}
+		if p.write(p.answers, lite.SubscribeDrop{First: 1, Last: 1e6 - 1}.Append(nil, lite.V06)); !arrived(1e6) {
+			t.Error("the group is not there with its declaration")
+		}
+		p.close(p.begin(2e6, 0))
+		time.Sleep(200 * time.Millisecond)
+		if p.close(p.begin(3e6, 0)); !arrived(2e6) || !arrived(3e6) {
+			t.Error("groups without a declaration are still held")
+		}
+	})
+}
+
 // A peer that does not know the answer would end the track.
 func TestSkipsAreReportedOnlyOnRequest(t *testing.T) {
 	eachVersion(t, lite.V05, func(t *testing.T, v lite.Version) {

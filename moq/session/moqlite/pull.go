@@ -262,12 +262,10 @@ func (s *Session) subscription(id uint64) *pull {
 
 // group starts a group that has arrived.
 func (c *pull) group(h lite.GroupHeader) (*moq.GroupWriter, error) {
-	c.mu.Lock()
-	c.acceptedLocked()
-	c.drops.arrive(h.Sequence)
-	c.mu.Unlock()
+	c.accepted()
 	c.watchdog.Heard()
 	c.waited()
+	c.arrive(h.Sequence)
 	c.opening.arrive(h.Sequence, true)
 	w, err := c.w.GroupAt(h.Sequence, int(min(h.FrameStart, moq.MaxFrames)))
 	if err != nil {

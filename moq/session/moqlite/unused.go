@@ -1,6 +1,10 @@
 package moqlite
 
 import (
+	"context"
+	"time"
+
+	"github.com/moqmesh/moqmesh/internal/gate"
 	"github.com/moqmesh/moqmesh/moq"
 	"github.com/moqmesh/moqmesh/moq/session/core"
 	"github.com/moqmesh/moqmesh/moq/wire/lite"
@@ -18,6 +22,9 @@ const (
 	// Nor does one that counts by one drop wideDrops ranges of wideDrop groups, while fewer than one in adjacentShare of the
 	// groups that it sends follow another.
 	wideDrop, wideDrops, adjacentShare = 8, 3, 4
+
+	// A group waits for the declaration of the numbers below it for this long, and two round trips.
+	declarationWait = 50 * time.Millisecond
 )
 
 // Declare implements [egress.Declarer].
@@ -42,6 +49,9 @@ type dropJudge struct {
 	last             uint64           // the group that has arrived last
 	wide             int              // drops of at least wideDrop numbers
 	held             []moq.GroupRange // the first of those
+
+	declared gate.Gate // opens when numbers count as unused
+	overdue  bool      // a group has waited in vain, and nothing was declared since
 }
 
 // arrive notes a group.
@@ -77,5 +87,34 @@ func (c *pull) declared(m lite.SubscribeDrop) {
 	}
 	for _, r := range unused {
 		c.w.SkipGroups(r.First, r.Last)
+	}
+	c.mu.Lock()
+	defer c.mu.Unlock()
+	c.drops.overdue = c.drops.overdue && len(unused) == 0
+	c.drops.declared.Open()
+}
+
+// arrive notes a group. If it has probably overtaken the declaration of the numbers below it, arrive waits briefly for that:
+// MoQ Transport can declare them only with the group, and without that its viewers wait for them as long as their budget lasts.
+func (c *pull) arrive(sequence uint64) {
+	t := c.w.Track()
+	known := func() bool {
+		_, ok := t.UnusedAt(sequence - 1)
+		return ok
+	}
+	c.mu.Lock()
+	leap := sequence - min(c.drops.last, sequence)
+	expected := c.drops.groups > 0 && !c.drops.overdue && (leap > hugeDrop || leap > wideDrop && t.HasUnused())
+	c.drops.arrive(sequence)
+	c.mu.Unlock()
+	if !expected || c.s.v < lite.V05 || c.s.v >= lite.V07WIP || known() {
+		return
+	}
+	ctx, cancel := context.WithTimeout(c.s.peer.Conn.Context(), declarationWait+2*c.s.peer.Conn.Stats().RTT)
+	defer cancel()
+	if c.drops.declared.Wait(ctx, &c.mu, known) != nil {
+		c.mu.Lock()
+		defer c.mu.Unlock()
+		c.drops.overdue = true
 	}
 }
