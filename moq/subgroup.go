@@ -162,6 +162,9 @@ func (s *Subscription) subgroupReaderLocked(sub *Group) (r GroupReader, ok bool)
 	}
 	n := len(sub.objects)
 	before := sub.finished && r.from > 0 && (n == 0 || sub.objects[n-1].ID < r.from)
+	if before && n > 0 && sub.sub.EndsGroup { // only an empty stream tells a reader who joins there that the group has ended
+		before = sub.objects[n-1].ID+1 < r.from || sub.objects[n-1].Status != StatusNormal
+	}
 	return r, !before && (r.below == 0 || sub.sub.First < r.below)
 }
 

@@ -31,6 +31,7 @@ type chain struct {
 	relays    []*side
 	histories []*history // the publishers that answer FETCH
 	scheme    string     // of new connections
+	setup     moqt.Setup // of new clients
 	log       transcript // of all relays
 }
 
@@ -112,7 +113,7 @@ func check(t *testing.T, err error) {
 
 func (c *chain) speak(at *side, v moqt.Version) *speaker {
 	client, server := c.connect(v.ALPN())
-	s, _ := speakOver(c.t, client, server, v, at, moqt.Setup{})
+	s, _ := speakOver(c.t, client, server, v, at, c.setup)
 	pass(50 * time.Millisecond)
 	return s
 }

@@ -16,6 +16,8 @@ type quirks struct {
 	wholeGroups bool
 	// contiguous: it supports only groups whose objects are numbered from 0 without gaps.
 	contiguous bool
+	// oneStream: each of its groups is one subgroup, whose header does not say so.
+	oneStream bool
 	// settled: it ends or ignores subscriptions that are updated.
 	settled bool
 	// unfinished: it sends and expects a length before a group's header, supports no priorities or
@@ -29,6 +31,7 @@ const (
 	browser = "moq-lite-js"  // @moq/net
 	rust    = "moq-lite-rs"  // moq-net
 	shaka   = "ShakaPlayer/" // followed by its version
+	moqNet  = "moq-net-"     // the first two in 0.22, followed by their language and version, and perhaps after the name of a program
 )
 
 // quirks returns the quirks for the name in the peer's SETUP, which is the only way to recognise
@@ -44,6 +47,7 @@ func (s *Session) quirks() quirks {
 	waits := strings.HasPrefix(s.peerSetup.Implementation, shaka)
 	return quirks{
 		finCancels: js, wholeGroups: js || former || waits || s.peerSetup.Counted, unfinished: s.peerSetup.Counted,
+		oneStream:  strings.Contains(s.peerSetup.Implementation, moqNet) || s.peerSetup.Counted,
 		contiguous: strings.HasPrefix(s.peerSetup.Implementation, "moq-lite-"),
 		settled:    js || former || s.peerSetup.Counted || s.peerSetup.Implementation == rust && s.v <= moqt.Draft16,
 	}

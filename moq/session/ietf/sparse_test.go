@@ -69,9 +69,24 @@ func TestRangeAcrossUnusedNumbers(t *testing.T) {
 	})
 }
 
-// The ids of a track count its time, and an empty object marks the end of each group.
+// A viewer who joins after the last object of a group learns from an empty stream that it has ended.
+func TestJoinAtTheEndOfAGroup(t *testing.T) {
+	throughRelays(t, func(t *testing.T, c *chain) {
+		p := c.publish(moqt.Draft22, nil)
+		c.view(moqt.Draft22, moqt.Params{})
+		p.sendLast(item{group: 5, endsGroup: true, payload: "a"})
+		pass(100 * time.Millisecond)
+		got := c.view(moqt.Draft22, moqt.Params{Filter: moqt.Some(moqt.Filter{Kind: moqt.FilterNextObject})}).subgroups()
+		if len(got) != 1 || got[0].Group != 5 || !got[0].EndOfGroup || got[0].FirstObject || !got[0].fin || len(got[0].objects) > 0 {
+			t.Errorf("the viewer gets %+v", got)
+		}
+	})
+}
+
+// The ids of a track count its time, and an empty object marks the end of each group. Its stream does not say that it ends that.
 func TestTrackThatIsNumberedByTime(t *testing.T) {
 	throughRelays(t, func(t *testing.T, c *chain) {
+		c.setup.Implementation = "moq-ffi/0.22.8 moq-net-rs/0.22.8"
 		p := c.publish(moqt.Draft22, moqt.Properties{{ID: moqt.PropertyIDTimescale, Number: 1_000_000}})
 		viewer, frames := c.view(moqt.Draft22, moqt.Params{}), c.viewFrames()
 		var sent []item
@@ -87,7 +102,7 @@ func TestTrackThatIsNumberedByTime(t *testing.T) {
 				{id: 100_000, properties: encoded(moqt.Property{ID: moqt.PropertyGroupEnd})},
 			}
 			for i, o := range objects {
-				o.group, o.endsGroup = group, true
+				o.group = group
 				if sent = append(sent, o); i < len(objects)-1 {
 					p.send(o)
 				} else {
@@ -113,6 +128,9 @@ func TestTrackThatIsNumberedByTime(t *testing.T) {
 		info, err := frames.Track().Info(t.Context())
 		if r, _ := frames.Track().Unused(0); err != nil || info.Timescale != 1_000_000 || r != (moq.GroupRange{First: 1, Last: 99_999}) {
 			t.Errorf("the track has %+v and the unused numbers %v: %v", info, r, err)
+		}
+		for i := range sent {
+			sent[i].endsGroup = true
 		}
 		sameObjects(t, "the viewer", viewer.objects(), sent)
 	})

@@ -75,8 +75,9 @@ func (in *incoming) subgroupHeader(v moqt.Version, framed bool) (moqt.SubgroupHe
 
 // copySubgroup copies the objects of a stream to the track. The caller ends the writer, if there is one.
 func (p *pull) copySubgroup(in *incoming, h moqt.SubgroupHeader) (*moq.GroupWriter, error) {
+	h.EndOfGroup = h.EndOfGroup || p.s.quirks().oneStream
 	f := &subgroupFormat{p: p, h: h}
-	sub := moq.Subgroup{ID: h.Subgroup, Priority: p.priorityOf(h.Priority), EndsGroup: h.EndOfGroup || p.s.quirks().unfinished}
+	sub := moq.Subgroup{ID: h.Subgroup, Priority: p.priorityOf(h.Priority), EndsGroup: h.EndOfGroup}
 	first, err := ingress.FirstObject(&in.Reader, f)
 	if err == io.EOF {
 		sub.Joined = p.largest.OK && h.Group == p.largest.V.Group
