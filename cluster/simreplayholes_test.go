@@ -90,6 +90,34 @@ func TestReplayEqualsTheRecording(t *testing.T) {
 	}
 }
 
+// A Follower works out gaps by itself, so it has to be told of the unused numbers.
+func TestFollowerOfAReplayReportsOnlyLosses(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		r := &testreplay.Recording{Numbers: []uint64{0, 1000, 2000, 3000, 4000}, Newest: 4000, Every: time.Second, Ended: true}
+		r.Lost = func(n uint64) bool { return n == 3000 }
+		m := simmesh.Prepare(t, 10*time.Millisecond, "b-a")
+		archived(m, r)
+		origin, c := m.Client("b", lite.RoleSubscriber)
+		origin.Publish(testreplay.Path, moq.NewBroadcast(origin.Cache(), c.Source(testreplay.Path)))
+		follower := client.Follower{Origin: origin, Name: testreplay.Path}
+		if _, _, _, err := follower.Find(t.Context()); err != nil {
+			t.Fatal(err)
+		}
+		var gaps []client.Gap
+		for f, err := range follower.Frames(t.Context(), testreplay.Key.Name, moq.SubscribeOptions{Start: moq.Start{Kind: moq.StartAt}}) {
+			if err != nil {
+				t.Fatal(err)
+			}
+			if f.Gap != nil {
+				gaps = append(gaps, *f.Gap)
+			}
+		}
+		if want := []client.Gap{{First: 2001, Last: 3999, Reason: client.GapMissing}}; !slices.Equal(gaps, want) {
+			t.Errorf("the gaps are %v, want %v", gaps, want)
+		}
+	})
+}
+
 // Groups of audio that are numbered by their time come faster than one for each round trip, and only the first hole is tried.
 func TestRewindKeepsUpWithSparseGroups(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {

@@ -34,12 +34,15 @@ func readReplay(ctx context.Context, b *moq.Broadcast, key moq.TrackKey, opts mo
 		if opts.End.Set {
 			last = min(last, opts.End.V)
 		}
+		from := cursor.Position()
 		f, err := cursor.Next(ctx, last)
 		if err != nil {
 			return err
 		}
 		if first, last, ok := cursor.Missed(); ok {
 			how.report(Gap{First: first, Last: last, Reason: GapMissing})
+		} else if how.declared && f != nil && f.Sequence() > from {
+			how.report(Gap{First: from, Last: f.Sequence() - 1, Reason: GapUnused})
 		}
 		if f == nil {
 			continue
