@@ -30,6 +30,7 @@ type Plan struct {
 	Versions []string // offered and accepted between relays and to clients; nothing = the default
 	Speaks   string   // the one version in which it dials; nothing = those of versions
 	Rewind   bool     // anybody may read replays
+	Plain    bool     // it also listens on plain TCP and a Unix socket
 	Node     bool     // it knows its own URL and gossips
 	Drain    string   // how long sessions may stay when it is asked to end; nothing = the default
 	Linger   string   // how long it keeps broadcasts whose way is lost; nothing = not at all
@@ -103,9 +104,13 @@ func (m Mesh) Sorted() []*Node {
 // config is the relay's settings: those of a relay alone, and its links.
 func (m Mesh) config(t *testing.T, r *Node) string {
 	t.Helper()
-	alone := r.Kind.Config(Config{Addr: r.Addr, Versions: r.Plan.Versions, Drain: r.Plan.Drain, Rewind: r.Plan.Rewind})
+	alone := Config{Addr: r.Addr, Versions: r.Plan.Versions, Drain: r.Plan.Drain, Rewind: r.Plan.Rewind}
+	if r.Plan.Plain {
+		alone.sockets(t)
+		r.tcp, r.unix = alone.tcp, alone.unix
+	}
 	var b strings.Builder
-	b.WriteString(alone)
+	b.WriteString(r.Kind.Config(alone))
 	dialler, insecure := "connect", "tls.insecure"
 	if r.Plan.Kind == RustOlder {
 		dialler, insecure = "client", "tls.disable_verify"

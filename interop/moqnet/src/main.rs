@@ -22,7 +22,7 @@ VERSION is moq-lite-06, moq-lite-07, moq-transport-22 or another of the crate. U
 
 publish has the tracks video, audio and messages, timed in microseconds, and untimed:
   --seconds N        end after that time; default: at the end of stdin
-  --first TIME       the first timestamp; default 0
+  --first TIME       the number of the first group of each track; default 0
   --keep MS          the maximum age of groups; default 30000
   --compress         compress the messages
 

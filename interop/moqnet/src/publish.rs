@@ -105,7 +105,7 @@ pub async fn run(origin: &origin::Producer, name: &str, options: Options) -> Res
 /// Writes a track to its end. A request for a key frame makes the next frame begin a group.
 async fn write_groups(track: track::Producer, shape: Shape, mut pacer: Pacer) -> Result<track::Finished> {
     let (timed, demand) = (track.info().timescale.is_some(), track.demand());
-    let (mut open, mut key, mut groups) = (None::<group::Producer>, 0, 0);
+    let (mut open, mut key, mut groups) = (None::<group::Producer>, 0, pacer.first);
     while let Some((time, payload)) = pacer.next(shape).await {
         let asked = tokio::select! {
             biased;
