@@ -9,6 +9,7 @@ import (
 	"time"
 
 	"github.com/moqmesh/moqmesh/cluster/internal/simmesh"
+	"github.com/moqmesh/moqmesh/internal/test/testnumbers"
 	"github.com/moqmesh/moqmesh/internal/test/testreplay"
 	"github.com/moqmesh/moqmesh/internal/test/testtool"
 	"github.com/moqmesh/moqmesh/moq"
@@ -56,7 +57,7 @@ func TestReplayEqualsTheRecording(t *testing.T) {
 		t.Run(fmt.Sprint(seed), func(t *testing.T) {
 			synctest.Test(t, func(t *testing.T) {
 				random := rand.New(rand.NewPCG(uint64(seed), 0))
-				numbers, lost := testreplay.RandomNumbers(random, 60), make(map[uint64]bool)
+				numbers, lost := testnumbers.Random(uint64(seed)).Numbers(60), make(map[uint64]bool)
 				for range random.IntN(4) { // outages
 					first := 2 + random.IntN(len(numbers)-8)
 					for _, n := range numbers[first : first+1+random.IntN(5)] {

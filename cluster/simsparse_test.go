@@ -2,7 +2,6 @@ package cluster_test
 
 import (
 	"fmt"
-	"math/rand/v2"
 	"slices"
 	"sync"
 	"testing"
@@ -10,7 +9,7 @@ import (
 	"time"
 
 	"github.com/moqmesh/moqmesh/cluster/internal/simmesh"
-	"github.com/moqmesh/moqmesh/internal/test/testreplay"
+	"github.com/moqmesh/moqmesh/internal/test/testnumbers"
 	"github.com/moqmesh/moqmesh/internal/test/testtool"
 	"github.com/moqmesh/moqmesh/moq"
 	"github.com/moqmesh/moqmesh/moq/client"
@@ -52,12 +51,8 @@ func TestUnusedNumbersReachEveryViewer(t *testing.T) {
 	for seed := range testtool.Rounds(2, 10, 200) {
 		t.Run(fmt.Sprint(seed), func(t *testing.T) {
 			synctest.Test(t, func(t *testing.T) {
-				numbers := testreplay.RandomNumbers(rand.New(rand.NewPCG(uint64(seed), 0)), 120)
-				for i := range numbers {
-					if seed%2 == 0 {
-						numbers[i] = 20_000 * uint64(i)
-					}
-				}
+				numbering := testnumbers.Of(seed/2*3 + seed%2) // never consecutive
+				numbers := numbering.Numbers(120)
 				m := simmesh.Prepare(t, 10*time.Millisecond, "b-a", "c-b")
 				protocols[seed%len(protocols)](m)
 				m.Start()
@@ -82,11 +77,7 @@ func TestUnusedNumbersReachEveryViewer(t *testing.T) {
 					if i == 100 {
 						reading.Go(func() { got[1] = readSparse(t, late, lateClient) })
 					}
-					if i > 0 {
-						w.SkipGroups(numbers[i-1]+1, n-1)
-					} else if n > 0 {
-						w.SkipGroups(0, n-1)
-					}
+					numbering.Declare(w, uint64(i))
 					if err := w.WriteGroup(n, moq.Frame{Timestamp: 100 * uint64(i), Payload: []byte("x")}); err != nil {
 						t.Fatal(err)
 					}

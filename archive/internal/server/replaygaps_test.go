@@ -10,7 +10,7 @@ import (
 
 	"github.com/moqmesh/moqmesh/archive/internal/store"
 	"github.com/moqmesh/moqmesh/internal/replay"
-	"github.com/moqmesh/moqmesh/internal/test/testreplay"
+	"github.com/moqmesh/moqmesh/internal/test/testnumbers"
 	"github.com/moqmesh/moqmesh/internal/test/testtool"
 	"github.com/moqmesh/moqmesh/moq"
 	"github.com/moqmesh/moqmesh/moq/client"
@@ -75,7 +75,7 @@ func TestReplayHasEveryRecordedGroup(t *testing.T) {
 		t.Run(fmt.Sprint(seed), func(t *testing.T) {
 			synctest.Test(t, func(t *testing.T) {
 				random := rand.New(rand.NewPCG(uint64(seed), 0))
-				numbers := testreplay.RandomNumbers(random, 300)
+				numbers := testnumbers.Random(uint64(seed)).Numbers(300)
 				sent := slices.Clone(numbers)
 				for range 10 {
 					i, j := 1+random.IntN(len(sent)-2), 1+random.IntN(len(sent)-2)
