@@ -265,6 +265,9 @@ func TestMoqNetPublishes(t *testing.T) {
 			sent, stop := startMoqNet(t, "publish", v, origin.URL("tcp"), name, "--first", "1000000") // moq-lite-06 cannot name group 0 as a start
 			run := testmedia.AwaitReplay(t, edge.Relay, name)
 			sent.awaitFrames(t, 3) // the viewers join late
+			archive.Stop()
+			sent.awaitFrames(t, 6)
+			archive = startService(t, "moqmesh-archive", origin.Relay, options...)
 			viewers := map[string]*moqNetLog{
 				"one-relay/library":  watchWithLibrary(t, origin.Relay, name, false),
 				"two-relays/library": watchWithLibrary(t, edge.Relay, name, false),

@@ -71,8 +71,12 @@ func (r *Reader) searchBelow(ctx context.Context, first, newest uint64, maxAge t
 		return
 	}
 	limit := min(maxAge, info.MaxAge).Seconds() * float64(info.Timescale)
-	for above := first; above > r.opts.Floor && first-above < maxEarlier; above-- {
-		group := r.fetchWhole(ctx, above-1)
+	for number, n := first, 0; n < maxEarlier; n++ {
+		above := number
+		if number = Before(r.track, above); number >= above || number < r.opts.Floor {
+			return
+		}
+		group := r.fetchWhole(ctx, number)
 		if group == nil {
 			return
 		}
@@ -87,6 +91,18 @@ func (r *Reader) searchBelow(ctx context.Context, first, newest uint64, maxAge t
 			return
 		}
 	}
+}
+
+// Before returns the highest number below a group that is not known to be unused, or the group's own if there is none.
+func Before(t *moq.Track, group uint64) uint64 {
+	below := group
+	if r, ok := t.UnusedAt(group - 1); ok {
+		below = r.First
+	}
+	if below == 0 {
+		return group
+	}
+	return below - 1
 }
 
 // fetchWhole returns a cursor at the start of a group that is in the cache; nil = the group cannot be had.

@@ -26,7 +26,8 @@ func sameClock(inputs *[2]input, now time.Time) error {
 // sample is a sample with the number of its group.
 type sample struct {
 	cmaf.Sample
-	group uint64
+	group   uint64
+	earlier uint64 // the group before it, as far as is known
 }
 
 // input is a track with its next sample.

@@ -174,7 +174,7 @@ func (s *stream) subscribe(ctx context.Context, from feed.Source, t *track, star
 				s.warn("damaged frame skipped", "track", t.Name, "group", f.Group, "err", err)
 			}
 			for _, one := range samples {
-				take(sample{one, f.Group})
+				take(sample{one, f.Group, ordered.Before(frames.Track(), f.Group)})
 			}
 		}
 	}
@@ -246,7 +246,7 @@ func (s *stream) send(ctx context.Context, listings <-chan listing) error {
 		}
 		// If a group has begun between the subscriptions to video and audio, the first video would be silent.
 		if m := &s.muxer; m.anchored && s.marks[audio].track == nil && b.joinedAfter(m.zero+m.start) {
-			s.replaceInput(ctx, audio, b.track, moq.Start{Kind: moq.StartAt, Group: b.head.group - 1})
+			s.replaceInput(ctx, audio, b.track, moq.Start{Kind: moq.StartAt, Group: b.head.earlier})
 		}
 		noteLag(&s.inputs)
 		if in := earliest(&s.inputs); in != nil {

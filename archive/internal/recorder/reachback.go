@@ -32,15 +32,42 @@ func firstGroupSince(ctx context.Context, track *moq.Track, newest uint64, since
 	if !ok || !known {
 		return newest
 	}
-	isOlder := func(back int) bool {
-		start, ok := timestampOf(ctx, track, newest-1-uint64(back), 0)
+	isOlder := func(start uint64, ok bool) bool {
 		// Where the protocol has no timestamps, a group that is fetched gets that of its arrival.
 		return !ok || start >= limit || start > edge || float64(edge-start)/float64(info.Timescale) > elapsed.Seconds()
 	}
-	if isOlder(0) { // as is usual
+	below, earlier := func(back int) uint64 { return newest - 1 - uint64(back) }, int(min(newest, maxReach))
+	var start uint64
+	numbered := !track.HasUnused()
+	if numbered {
+		start, numbered = timestampOf(ctx, track, newest-1, 0)
+	}
+	if !numbered {
+		groups, release := sentBefore(ctx, track, newest, elapsed)
+		defer release()
+		below, earlier = func(back int) uint64 { return groups[len(groups)-1-back] }, len(groups)
+	} else if isOlder(start, true) { // as is usual
 		return newest
 	}
-	return newest - uint64(sort.Search(int(min(newest, maxReach)), isOlder))
+	newer := sort.Search(earlier, func(back int) bool { return isOlder(timestampOf(ctx, track, below(back), 0)) })
+	if newer == 0 {
+		return newest
+	}
+	return below(newer - 1)
+}
+
+// sentBefore returns the groups below one that a subscription with a maximum age brings at first, in ascending order. Nothing else
+// tells their numbers if the publisher leaves some out. They stay in the cache until release is called.
+func sentBefore(ctx context.Context, track *moq.Track, group uint64, age time.Duration) (groups []uint64, release func()) {
+	wanted := moq.SubscribeOptions{MaxAge: min(age, maxAge), Start: moq.Start{Kind: moq.StartFresh}, Relayed: true}
+	sub, err := track.Broadcast().Subscribe(track.Key(), wanted, nil)
+	if err != nil {
+		return nil, func() {}
+	}
+	for had := -1; len(groups) > had && timing.Sleep(ctx, edgeWait) == nil; {
+		had, groups = len(groups), track.Sequences(0, group-1)
+	}
+	return groups, sub.Close
 }
 
 // liveEdge returns the timestamp of the next frame that arrives; ok is false if the track is silent.

@@ -6,6 +6,7 @@ import (
 	"errors"
 	"fmt"
 	"io"
+	"slices"
 	"sync"
 	"time"
 
@@ -25,6 +26,8 @@ const (
 	reorderWait = 2 * time.Second
 	// resendWait is how long a group that has broken off, and cannot be fetched, stays open in case it is sent again.
 	resendWait = time.Second
+	// resentTime is longer than a group takes to be overtaken and fetched, and than an open segment of HLS usually is.
+	resentTime = 5 * time.Second
 	// healPriority puts fetches behind the live groups of every track.
 	healPriority = 0
 	// A group is fetched this often, for this long each time, and with this wait in between.
@@ -67,7 +70,7 @@ func (c *trackCopy) copy(ctx context.Context) error {
 		// The oldest groups come last, so a track that has only just begun may lack them, and asks for all again.
 		extent := recorded.Extent()
 		if highest, resumed = recorded.Highest(); resumed && extent.Last-extent.First >= Patience.Milliseconds() {
-			opts.Start = moq.Start{Kind: moq.StartAt, Group: highest}
+			opts.Start = moq.Start{Kind: moq.StartAt, Group: resumeAt(ctx, recorded, highest)}
 		}
 	}
 	if c.floor > opts.Start.Group {
@@ -110,14 +113,33 @@ func (c *trackCopy) copy(ctx context.Context) error {
 	return c.loop(ctx)
 }
 
+// resumeAt returns the group from which a recorded track is requested again. A sparse one cannot be asked for a group whose number
+// is not known, so its last seconds are sent again, with any that an earlier copy was still waiting for.
+func resumeAt(ctx context.Context, recorded *store.Track, highest uint64) uint64 {
+	if recorded.Sparse() {
+		for _, g := range groupsSince(ctx, recorded, resentTime) {
+			highest = min(highest, g.Number)
+		}
+	}
+	return highest
+}
+
+// groupsSince returns those that have begun in the last part of a recorded track.
+func groupsSince(ctx context.Context, t *store.Track, part time.Duration) []store.Group {
+	since := t.Extent().Last - part.Milliseconds()
+	groups, _ := t.Groups(ctx, store.Query{Pages: func(e store.Extent) bool { return e.Last >= since }}) // the store logs its errors
+	return slices.DeleteFunc(groups, func(g store.Group) bool { return g.Date < since })
+}
+
 // recall finds the groups that earlier copies have missed in their last minutes.
 func (c *trackCopy) recall(ctx context.Context) {
-	since := c.w.Extent().Last - store.Recent.Milliseconds()
-	groups, _ := c.w.Groups(ctx, store.Query{Pages: func(e store.Extent) bool { return e.Last >= since }}) // the store logs its errors
-	for _, g := range groups {
-		if g.Date >= since && g.Number >= c.floor {
+	for _, g := range groupsSince(ctx, c.w.Track, store.Recent) {
+		if g.Number >= c.floor {
 			c.frames.Have(g.Number)
 		}
+	}
+	if highest, ok := c.w.Highest(); ok && c.w.Sparse() { // the publisher may not declare the holes among them again
+		c.frames.Forget(0, highest)
 	}
 	for _, gap := range c.w.Gaps() {
 		c.frames.Forget(gap.From, gap.To)
@@ -162,8 +184,12 @@ func (c *trackCopy) loop(ctx context.Context) error {
 	groups := groupStore{w: c.w, heard: c.heard, open: make(map[uint64]int)}
 	defer groups.leave()
 	filter, timeline := eventFilter{run: c.run, opened: c.opened}, catalog.IsEventTimeline(c.format)
+	declares := sync.OnceFunc(c.w.NoteDeclaration)
 	for {
 		item, err := c.frames.Next(ctx)
+		if c.frames.Track().HasUnused() {
+			declares()
+		}
 		if timeline && err == nil && len(item.Payload) > 0 {
 			item.Payload = filter.apply(ctx, item.Payload, c.w.Time(item.Timestamp))
 		}

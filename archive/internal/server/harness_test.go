@@ -19,6 +19,7 @@ import (
 	"github.com/moqmesh/moqmesh/internal/controlapi/apitypes"
 	"github.com/moqmesh/moqmesh/internal/service/expiry"
 	"github.com/moqmesh/moqmesh/internal/test/testlog"
+	"github.com/moqmesh/moqmesh/internal/test/testnumbers"
 	"github.com/moqmesh/moqmesh/internal/timing"
 	"github.com/moqmesh/moqmesh/moq"
 	"github.com/moqmesh/moqmesh/moq/client"
@@ -230,6 +231,8 @@ type publisher struct {
 	catalog      *moq.TrackWriter
 	data         *moq.TrackWriter
 	padding      int
+	numbers      testnumbers.Numbering // for send
+	undeclared   bool                  // it does not declare those that are unused
 
 	next  int // frame, of all
 	group *moq.GroupWriter
@@ -269,8 +272,12 @@ func (p *publisher) send(d time.Duration) {
 	p.t.Helper()
 	for range d * framesInGroup / time.Second {
 		if p.next%framesInGroup == 0 {
+			index := uint64(p.next / framesInGroup)
+			if !p.undeclared {
+				p.numbers.Declare(p.data, index)
+			}
 			var err error
-			p.group, err = p.data.Group(uint64(p.next / framesInGroup))
+			p.group, err = p.data.Group(p.numbers.Number(index))
 			check(p.t, err)
 		}
 		check(p.t, p.group.WriteFrame(p.frame(p.next)))

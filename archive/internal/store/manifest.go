@@ -46,6 +46,7 @@ type trackManifest struct {
 	Ended     bool     `json:"ended"`
 	Formats   []Format `json:"formats,omitempty"`
 	Gaps      []Gap    `json:"gaps,omitempty"`
+	Declares  bool     `json:"declares,omitempty"` // its publisher has declared unused numbers
 	Pages     []*page  `json:"pages"`
 }
 

@@ -184,11 +184,12 @@ func (t *Track) Describe(f Format, anew bool) {
 func (t *Track) Lose(g Gap) {
 	t.mu.Lock()
 	settled := t.reopened != nil && *t.reopened == g
+	lost := max((g.To-g.From+1)/max(t.state.spacing(), 1), 1) // an estimate, if the groups are numbered by time
 	t.mu.Unlock()
 	if settled || t.run.Deleted() {
 		return
 	}
-	t.run.store.Counters.Lost.Add(g.To - g.From + 1)
+	t.run.store.Counters.Lost.Add(lost)
 	t.update(func() {
 		gaps := slices.DeleteFunc(t.state.Gaps, func(o Gap) bool {
 			touches := o.From <= g.To+1 && g.From <= o.To+1
@@ -203,11 +204,11 @@ func (t *Track) Lose(g Gap) {
 	})
 }
 
-// Gaps returns the latest of what Lose was told, sorted.
+// Gaps returns the latest of what Lose was told, sorted, without those that were only unused numbers.
 func (t *Track) Gaps() []Gap {
 	t.mu.Lock()
 	defer t.mu.Unlock()
-	return slices.Clone(t.state.Gaps)
+	return t.state.realGaps()
 }
 
 // News is what has happened to a track since a reader last looked.
