@@ -3,6 +3,7 @@ package ordered
 import (
 	"context"
 	"math"
+	"slices"
 	"sync"
 	"time"
 
@@ -117,8 +118,8 @@ func (s *Shared) Has(group uint64) bool { return len(s.track.Sequences(group, gr
 const declarationWait = 50 * time.Millisecond
 
 // fetchWait returns how long to wait before a number is fetched.
-func (s *Shared) fetchWait(group uint64) time.Duration {
-	if s.track.HasUnused() && !s.Has(group) {
+func (b *byNumber) fetchWait(group uint64) time.Duration {
+	if s := b.shared; b.only == nil && s.track.HasUnused() && !s.Has(group) {
 		return declarationWait
 	}
 	return 0
@@ -147,11 +148,12 @@ func (s *Shared) First(ctx context.Context, from uint64) (group uint64, ok bool)
 
 // Read returns a reader that begins with a group, and fetches one at a time until [Reader.SetFetches] is called. It
 // has no end: each number that cannot be had is a gap. Unless that is declared unused, the caller then goes on at
-// [Shared.First] or stops. stall is that of [Policy].
-func (s *Shared) Read(from uint64, priority uint8, stall time.Duration) *Reader {
+// [Shared.First] or stops. stall is that of [Policy]. If only has numbers, in ascending order, all others count as
+// declared unused, and the last gap ends with [NoEnd].
+func (s *Shared) Read(from uint64, only []uint64, priority uint8, stall time.Duration) *Reader {
 	policy := Policy{Grace: s.deadline, Stall: stall, Fetches: 1, Retries: 1}
 	r := newReader(Options{Policy: policy, FetchPriority: priority})
-	r.track, r.supply = s.track, &byNumber{shared: s, reader: r}
+	r.track, r.supply = s.track, &byNumber{shared: s, reader: r, only: only}
 	r.queue.Expect(time.Now(), from)
 	s.mu.Lock()
 	defer s.mu.Unlock()
@@ -163,7 +165,26 @@ func (s *Shared) Read(from uint64, priority uint8, stall time.Duration) *Reader 
 type byNumber struct {
 	shared  *Shared
 	reader  *Reader
-	retried retry // the last one
+	only    []uint64 // see Read
+	retried retry    // the last one
+}
+
+// NoEnd is above the number of any group.
+const NoEnd = math.MaxInt64
+
+// unused is the [sequence.Declarations] of the reader.
+func (b *byNumber) unused(from uint64) (first, last uint64, ok bool) {
+	if b.only == nil {
+		return declarations{b.shared.track}.from(from)
+	}
+	i, listed := slices.BinarySearch(b.only, from)
+	for ; listed; listed = i < len(b.only) && b.only[i] == from {
+		i, from = i+1, from+1
+	}
+	if i == len(b.only) {
+		return from, NoEnd, true
+	}
+	return from, b.only[i] - 1, true
 }
 
 // retry is a group that was fetched again because it is in the cache, and how many had arrived by then. One attempt for
@@ -176,10 +197,12 @@ func (b *byNumber) take(now time.Time, r *Reader) (over bool, err error) {
 	defer s.mu.Unlock()
 	end := s.next
 	if s.ended {
-		end = math.MaxInt64
+		end = NoEnd
 	}
-	declareUnused(r.queue, s.track)
-	r.queue.Extend(now, end, declarations{s.track}.from, s.fetchWait)
+	if b.only != nil || s.track.HasUnused() {
+		r.queue.Declare(b.unused)
+	}
+	r.queue.Extend(now, end, b.unused, b.fetchWait)
 	group, lacking := r.queue.Lacking()
 	switch {
 	case !lacking:

@@ -86,7 +86,12 @@ func (in *input) follows(o *input) bool {
 // frames yields what can be read of some groups. The author of the index lists the rest as gaps.
 func frames(ctx context.Context, t *store.Track, groups []store.Group, init *cmaf.Init) iter.Seq[hlsindex.Frame] {
 	return func(yield func(hlsindex.Frame) bool) {
-		for _, g := range groups {
+		lost := t.MayHaveLost()
+		for i, g := range groups {
+			var unused uint64
+			if i > 0 && t.Sparse() && !lost(groups[i-1].Number+1, g.Number-1) {
+				unused = g.Number - groups[i-1].Number - 1
+			}
 			reader, index := container.NewReader(init), 0
 			for f, err := range t.Stored(ctx, g.Number) {
 				var samples []cmaf.Sample
@@ -97,6 +102,9 @@ func frames(ctx context.Context, t *store.Track, groups []store.Group, init *cma
 					break
 				}
 				for piece := range hlsindex.Pieces(g.Number, index, len(f.Payload), init.Timescale, samples) {
+					if piece.BeginsGroup() {
+						piece.Unused = unused
+					}
 					if !yield(piece) {
 						return
 					}

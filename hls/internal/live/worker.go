@@ -215,7 +215,8 @@ func (w *worker) extend(ctx context.Context, r *hlsindex.Record) error {
 	s = s.Until(after)
 	s.Parts = made
 	if !s.Missing && !s.File.Silent() {
-		if errors.Is(failed, message.ErrMismatch) {
+		// A server that has joined within the segment learns only now which numbers are unused there.
+		if errors.Is(failed, message.ErrMismatch) || errors.Is(failed, moq.ErrNotFound) && after.Previous.Groups != "" {
 			s.Parts, failed = w.redo(ctx, s)
 		}
 		if err := w.judge(ctx, &s, failed); err != nil {

@@ -190,7 +190,7 @@ func readAAC(from *upstream.Attachment, cutter *aligned.Cutter, source playlist.
 	track, err := from.Media.Hold(format.trackFor(source).Name)
 	if err == nil {
 		defer track.Close()
-		for f, failure := range track.SparseFrames(ctx, format.Parsed, source.Group, 0) {
+		for f, failure := range track.SparseFrames(ctx, format.Parsed, source.Group, 0, source.Groups(source.Next)...) {
 			if err = failure; err != nil || cutter.Offer(aligned.Source{Segment: source}, f.Frame, f.Media) != aligned.Consumed {
 				break
 			}

@@ -120,7 +120,7 @@ func dropCutGroups(ctx context.Context, source feed.Source, records []*hlsindex.
 	defer cancel()
 	for i, r := range slices.Backward(records[:len(records)-1]) {
 		t := stored[r.Track]
-		if !r.Gap() && !t.lacks(r.Group) && t.lacks(r.Group+1) && endsEarly(ctx, source, r, records[i+1]) && ctx.Err() == nil {
+		if !r.Gap() && !t.lacks(r.Group) && t.lacks(r.SecondGroup(records[i+1])) && endsEarly(ctx, source, r, records[i+1]) && ctx.Err() == nil {
 			t.groups = slices.DeleteFunc(t.groups, func(group uint64) bool { return group == r.Group })
 		}
 	}
@@ -137,7 +137,7 @@ func endsEarly(ctx context.Context, source feed.Source, r, next *hlsindex.Record
 		return false
 	}
 	defer track.Close()
-	in := upstream.ReadFrames(ctx, track, init, r)
+	in := upstream.ReadFrames(ctx, track, init, r, next)
 	defer in.Stop()
 	for range next.Previous.Frames {
 		if _, ok := <-in.Frames; !ok {

@@ -20,6 +20,7 @@ import (
 	"go.uber.org/goleak"
 
 	"github.com/moqmesh/moqmesh/internal/test/hlscheck"
+	"github.com/moqmesh/moqmesh/internal/test/testnumbers"
 	"github.com/moqmesh/moqmesh/internal/test/testtool"
 	"github.com/moqmesh/moqmesh/internal/timing"
 	"github.com/moqmesh/moqmesh/media"
@@ -289,6 +290,7 @@ type path struct {
 	catalog func(root map[string]any)                      // changes it; nil = no
 	absent  string                                         // a track that is not found for the first 50 ms
 	lacking string                                         // the suffix of tracks that are never found
+	numbers testnumbers.Numbering                          // of the groups of audio and video, whose index the catalog must not name
 	keep    bool                                           // groups never expire, and the catalog does not end
 }
 
@@ -350,6 +352,9 @@ func (w *world) copyTrack(from, to *moq.Broadcast, key moq.TrackKey, p path) {
 	if err != nil {
 		return
 	}
+	if isCatalog || strings.HasSuffix(key.Name, ".hls") {
+		p.numbers = testnumbers.Numbering{}
+	}
 	steps := make(chan func(), 10_000)
 	defer close(steps)
 	w.work.Go(func() {
@@ -394,7 +399,7 @@ func (w *world) copyTrack(from, to *moq.Broadcast, key moq.TrackKey, p path) {
 			}
 			send(func() {
 				if group == nil {
-					group, _ = out.Group(g.Sequence()) // the test may have closed the broadcast
+					group, _ = out.Group(p.numbers.Declare(out, g.Sequence())) // the test may have closed the broadcast
 				}
 				if group != nil {
 					_ = group.WriteFrame(f)

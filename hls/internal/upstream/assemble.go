@@ -43,7 +43,8 @@ func (a Assembly) Run(ctx context.Context, track *feed.Track) (_ []parts.Part, e
 	if err != nil || init.Timescale != a.Record.Timescale {
 		return nil, errors.Join(message.ErrMismatch, err)
 	}
-	in := ReadFrames(ctx, track, init, a.Record)
+	known, _ := a.Next()
+	in := ReadFrames(ctx, track, init, a.Record, known)
 	defer in.Stop()
 	span, builder := hlsindex.NewSpan(a.Field, init.Video, a.Record), parts.NewBuilder(init, a.Record, a.Field.PartTarget())
 	defer func() {
@@ -118,9 +119,12 @@ type FrameReader struct {
 // FrameSeq yields frames, and then an error.
 type FrameSeq = iter.Seq2[feed.Frame, error]
 
-// ReadFrames reads a track from the start of a segment.
-func ReadFrames(ctx context.Context, track *feed.Track, init *cmaf.Init, from *hlsindex.Record) *FrameReader {
-	return StartReader(ctx, func(ctx context.Context) FrameSeq { return track.Frames(ctx, init, from.Group, from.Frame) }, from)
+// ReadFrames reads a track from the start of a segment. next is the record after it; nil = there is none yet.
+func ReadFrames(ctx context.Context, track *feed.Track, init *cmaf.Init, from, next *hlsindex.Record) *FrameReader {
+	open := func(ctx context.Context) FrameSeq {
+		return track.Frames(ctx, init, from.Group, from.Frame, from.Groups(next)...)
+	}
+	return StartReader(ctx, open, from)
 }
 
 // StartReader reads frames, and skips those before a record unless that is nil.

@@ -196,7 +196,7 @@ func (s *subscribe) listen(ctx context.Context, track string, segment []byte, to
 	var groups feed.GroupCount
 	for f, err := range s.follower.Frames(ctx, track, s.options()) {
 		if err == nil {
-			if groups.Skips(f.Group) {
+			if groups.Skips(f.Group, f.Gap != nil) {
 				s.warnings.Warn(media.Warning{
 					Kind: media.WarnDamaged, Reason: fmt.Sprintf("track %q: groups are missing", track), Advice: s.warnings.gapAdvice(),
 				})

@@ -38,7 +38,7 @@ func indexOf(t testing.TB, groups int64) [][][]byte {
 	err := a.Tracks(testTracks[:1])
 	for i := range 4 * groups {
 		at := 500 * i
-		err = errors.Join(err, a.Frame(time.UnixMilli(1e12+at), "v", Frame{uint64(i/4 + 1), int(i % 4), 0, at, at, at, at + 500, 1, 10}))
+		err = errors.Join(err, a.Frame(time.UnixMilli(1e12+at), "v", Frame{uint64(i/4 + 1), int(i % 4), 0, at, at, at, at + 500, 1, 10, 0}))
 	}
 	if err := errors.Join(err, a.Close()); err != nil {
 		t.Fatal(err)

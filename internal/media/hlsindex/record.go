@@ -48,12 +48,13 @@ type Summary struct {
 	Frames int   `json:"frames,omitempty"`
 	Bytes  int64 `json:"bytes,omitempty"` // of the frames
 	// Cut says that a takeover has ended the segment. Its own run may yet complete it with more frames.
-	Cut bool `json:"cut,omitempty"`
+	Cut    bool      `json:"cut,omitempty"`
+	Groups GroupList `json:"groups,omitempty"`
 }
 
 // Valid reports whether a segment is within the limits.
 func (s Summary) Valid() bool {
-	return s.Frames >= 0 && s.Frames <= MaxFrames && s.Bytes >= 0 && s.Bytes <= MaxBytes
+	return s.Frames >= 0 && s.Frames <= MaxFrames && s.Bytes >= 0 && s.Bytes <= MaxBytes && len(s.Groups) <= maxGroupList
 }
 
 // Start returns the decode time at which the segment begins.
@@ -75,7 +76,7 @@ func (r *Record) Compare(f Frame) int {
 
 // Reaches reports whether a frame of the segment's track lies at or beyond the place of the next record, which may be nil.
 func (r *Record) Reaches(next *Record, f Frame) bool {
-	return next != nil && !next.Gap() && next.Track == r.Track && next.Group > r.Group && next.Compare(f) <= 0
+	return r.leadsTo(next) && next.Compare(f) <= 0
 }
 
 // Length returns the duration of the segment, given the record that follows it.
@@ -104,7 +105,7 @@ func maxTime(timescale uint32) time.Duration {
 
 func (r *Record) check() error {
 	switch {
-	case r.Sequence > maxNumber || r.Group > maxNumber || r.Frame < 0 || r.Frame > MaxFrames || r.Sample < 0 || r.Discontinuity > maxNumber:
+	case r.Sequence > maxNumber || r.Group > maxGroup || r.Frame < 0 || r.Frame > MaxFrames || r.Sample < 0 || r.Discontinuity > maxNumber:
 		return errors.New("a number is out of range")
 	case !validTime(r.DTS, r.Timescale) || r.Date < 0 || r.Date/1000 >= maxSeconds,
 		!validTime(r.Deferred.From, r.Timescale) || !validTime(r.Deferred.By, r.Timescale):

@@ -32,6 +32,7 @@ type rendition struct {
 	lead  time.Duration
 	heard time.Time // when the last frame came
 
+	sparse  bool      // a track has had unused numbers
 	held    []arrival // may straddle a pause
 	stalled bool      // keepUp has listed gaps since the last segment with media
 	broken  bool      // video has been left out since then, so only a key frame can follow
@@ -51,6 +52,7 @@ func (r *rendition) field() Field {
 // add takes a frame, and begins a segment with it if that is due.
 func (r *rendition) add(f arrival) error {
 	changed := f.track != r.track
+	r.sparse = r.sparse || f.Unused > 0
 	if changed && r.video && !f.BeginsGroup() {
 		return nil
 	}
@@ -220,7 +222,7 @@ func (r *rendition) final() Summary {
 // summary describes the open segment, which has media, if its last sample lasts until a time.
 func (r *rendition) summary(until int64) Summary {
 	s := r.span.Summary
-	s.End = r.span.end(until)
+	s.End, s.Groups = r.span.end(until), r.span.list(r.sparse)
 	return s
 }
 

@@ -2,6 +2,7 @@ package hlsindex
 
 import (
 	"iter"
+	"strconv"
 	"time"
 
 	"github.com/moqmesh/moqmesh/internal/media/cmaf"
@@ -17,6 +18,8 @@ type Frame struct {
 	End      int64 // of the last sample, as the frame says; video can only guess
 	Samples  int
 	Size     int
+	// Unused is how many numbers directly below Group are known to be unused, if the frame begins that.
+	Unused uint64
 }
 
 // millis returns the PTS for a record. The bounds keep a wild offset from overflowing.
@@ -30,7 +33,7 @@ func (f Frame) BeginsGroup() bool { return f.Index == 0 && f.Sample == 0 }
 // valid reports whether records can describe the frame, and a segment can hold it.
 func (f Frame) valid(timescale uint32) bool {
 	return 0 <= f.DTS && f.DTS <= f.Last && f.Last <= f.End && f.End <= Units(maxTime(timescale), timescale) &&
-		f.Last-f.DTS <= Units(maxPiece, timescale) && f.Group < maxNumber && f.Index <= MaxFrames && f.Size <= MaxBytes
+		f.Last-f.DTS <= Units(maxPiece, timescale) && f.Group < maxGroup && f.Index <= MaxFrames && f.Size <= MaxBytes
 }
 
 // A frame is split into at most maxPieces that last at most maxPiece, or have one sample. The last one takes what remains.
@@ -54,7 +57,7 @@ func Pieces(group uint64, index, size int, timescale uint32, samples []cmaf.Samp
 				bytes = rest
 			}
 			last := samples[to-1]
-			if !yield(Frame{group, index, from, first.DTS, first.PTS, last.DTS, last.DTS + int64(last.Duration), to - from, bytes}, samples[from:to]) {
+			if !yield(Frame{group, index, from, first.DTS, first.PTS, last.DTS, last.DTS + int64(last.Duration), to - from, bytes, 0}, samples[from:to]) {
 				return
 			}
 			from, rest = to, rest-bytes
@@ -73,12 +76,14 @@ const (
 // Span follows the frames of an open segment, and says which one begins the next. The author cuts by it. Servers use it as well,
 // because a frame may arrive before its record: they hold such a frame back instead of putting it into a part.
 type Span struct {
-	Summary // so far, without End
+	Summary // so far, without End and Groups
 
-	field Field
-	video bool
-	first *Record
-	last  Frame
+	field  Field
+	video  bool
+	first  *Record
+	last   Frame
+	groups []byte // the GroupList so far, without its first number
+	leaps  bool   // their numbers are not consecutive
 }
 
 // NewSpan begins the segment of a record.
@@ -89,6 +94,10 @@ func NewSpan(field Field, video bool, r *Record) *Span {
 // Add takes the next frame of the segment.
 func (s *Span) Add(f Frame) {
 	f = s.first.Deferred.frame(f)
+	if s.Frames > 0 && f.Group > s.last.Group {
+		s.groups = strconv.AppendUint(append(s.groups, ' '), f.Group-s.last.Group, 10)
+		s.leaps = s.leaps || f.Group > s.last.Group+1
+	}
 	s.Frames++
 	s.Bytes += int64(f.Size)
 	f.Last, f.End = max(f.Last, s.last.Last), min(f.End, s.longest())
@@ -97,7 +106,16 @@ func (s *Span) Add(f Frame) {
 
 // Cut describes the segment if a takeover ends it after the frames so far.
 func (s *Span) Cut() Summary {
-	return Summary{End: s.end(s.last.End), Frames: s.Frames, Bytes: s.Bytes, Cut: true}
+	return Summary{End: s.end(s.last.End), Frames: s.Frames, Bytes: s.Bytes, Cut: true, Groups: s.list(false)}
+}
+
+// list returns the groups so far. If their numbers are consecutive it does so only for a sparse track, whose readers must not try
+// the next number.
+func (s *Span) list(sparse bool) GroupList {
+	if !s.leaps && !sparse || len(s.groups) >= maxGroupList {
+		return ""
+	}
+	return "0" + GroupList(s.groups)
 }
 
 // MayEndAt reports whether a frame may begin the next segment. Only the next record tells for certain.
@@ -112,6 +130,8 @@ func (s *Span) endsAt(f Frame) bool {
 	case s.Frames == 0:
 		return false
 	case s.hole(f) || s.skips(f) || s.goesBack(f) || s.Frames == MaxFrames || s.Bytes+int64(f.Size) > MaxBytes:
+		return true
+	case f.BeginsGroup() && (s.leaps || f.Unused > 0) && len(s.groups)+maxStep >= maxGroupList:
 		return true
 	case f.BeginsGroup() && (s.first.Frame > 0 || s.first.Sample > 0 || s.time(f.DTS-s.first.DTS).Milliseconds() >= s.field.Shortest):
 		return true
@@ -131,7 +151,7 @@ func (s *Span) skips(f Frame) bool {
 	if f.Sample > 0 {
 		return f.Group != s.last.Group || f.Index != s.last.Index || f.Sample != s.last.Sample+s.last.Samples
 	}
-	return (f.Group != s.last.Group || f.Index != s.last.Index+1) && (f.Group != s.last.Group+1 || f.Index != 0)
+	return (f.Group != s.last.Group || f.Index != s.last.Index+1) && (f.Group-f.Unused != s.last.Group+1 || f.Index != 0)
 }
 
 // hole reports whether there is time without media before f. Video may stand still for a while, unless groups are missing.

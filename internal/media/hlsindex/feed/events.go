@@ -48,28 +48,37 @@ func (s Source) PastEvents(ctx context.Context, track string, from, to uint64, t
 		return from
 	}
 	defer t.Close()
+	var only []uint64 // once a number has had no group
 	for hole := 0; from < to && hole < maxHole; from, hole = next+1, hole+1 {
-		next, err = t.consecutiveEvents(ctx, from, to, take)
+		next, err = t.consecutiveEvents(ctx, from, to, only, take)
 		if !errors.Is(err, moq.ErrNotFound) {
 			return next
+		}
+		if only = t.Recorded(ctx, next); len(only) > 0 && only[0] > from {
+			next = only[0] - 1
 		}
 		if next > from {
 			hole = 0
 		}
 	}
-	return from
+	return min(from, to)
 }
 
-// consecutiveEvents is [Source.PastEvents] up to the first group that it cannot get, which it returns with the reason.
-func (t *Track) consecutiveEvents(ctx context.Context, from, to uint64, take func(EventObject)) (uint64, error) {
+// consecutiveEvents is [Source.PastEvents] up to the first group that it cannot get, which it returns with the reason. only is
+// that of [Track.Frames].
+func (t *Track) consecutiveEvents(ctx context.Context, from, to uint64, only []uint64, take func(EventObject)) (uint64, error) {
 	const sideBySide = 32
-	objects := t.Read(from, metadataPriority, 0)
+	objects := t.Read(from, only, metadataPriority, 0)
 	defer objects.Close()
 	for next := from; next < to; {
 		objects.SetFetches(int(min(to-next, sideBySide)))
 		switch item, err := objects.Next(ctx); {
 		case err != nil:
 			return next, err
+		case item.Gap.Last == ordered.NoEnd:
+			return next, moq.ErrNotFound
+		case item.Gap.Declared:
+			next = item.Gap.Last + 1
 		case item.Kind == ordered.IsGap:
 			return next, cmp.Or(item.Gap.Err, moq.ErrTimeout)
 		case item.Kind == ordered.IsGroupEnd:

@@ -11,6 +11,7 @@ import (
 	"github.com/moqmesh/moqmesh/internal/media/container"
 	"github.com/moqmesh/moqmesh/internal/media/hlsindex"
 	"github.com/moqmesh/moqmesh/internal/ordered"
+	"github.com/moqmesh/moqmesh/internal/replay"
 	"github.com/moqmesh/moqmesh/moq"
 )
 
@@ -55,6 +56,31 @@ func (s Source) Subscribe(ctx context.Context, name string) (*Track, error) {
 	return &Track{ordered.Share(ctx, sub, reorderWait)}, nil
 }
 
+// Recorded returns the numbers of the next groups of a replay's track from one on, up to the first that is missing. It returns nil
+// if the replay does not say.
+func (t *Track) Recorded(ctx context.Context, from uint64) (groups []uint64) {
+	key := t.Track().Key()
+	key.Name = replay.ListingTrack(key.Name)
+	listings, err := t.Track().Broadcast().Hold(key)
+	if err != nil {
+		return nil
+	}
+	defer listings.Drop()
+	fetched, err := listings.Fetch(ctx, from, 0, mediaPriority)
+	if err != nil {
+		return nil
+	}
+	defer fetched.Close()
+	f, _, _ := fetched.ReadFrame(ctx) // without a frame there is no valid listing
+	listing, _ := replay.DecodeListing(f.Payload)
+	for s, ok := listing.Find(from); ok && s.Presence != replay.Missing; s, ok = listing.Find(s.Last + 1) {
+		for group := max(s.First, from); s.Presence == replay.Recorded && group <= s.Last && len(groups) < hlsindex.MaxFrames; group++ {
+			groups = append(groups, group)
+		}
+	}
+	return groups
+}
+
 // Frame is a frame, or a piece of a long one, with its samples.
 type Frame struct {
 	hlsindex.Frame
@@ -63,18 +89,18 @@ type Frame struct {
 }
 
 // Frames yields the frames from one on, through groups whose numbers are consecutive, apart from those declared unused. The last
-// that it yields is an error, with the place that it could not read.
-func (t *Track) Frames(ctx context.Context, init *cmaf.Init, group uint64, first int) iter.Seq2[Frame, error] {
+// that it yields is an error, with the place that it could not read. If only has numbers, it reads those groups and no others.
+func (t *Track) Frames(ctx context.Context, init *cmaf.Init, group uint64, first int, only ...uint64) iter.Seq2[Frame, error] {
 	return func(yield func(Frame, error) bool) {
-		pass := pass{init: init, group: group, next: first, yield: yield}
+		pass := pass{init: init, group: group, next: first, only: only, yield: yield}
 		pass.run(ctx, t)
 	}
 }
 
 // SparseFrames is Frames for a track that may leave out a group, but not two in a row.
-func (t *Track) SparseFrames(ctx context.Context, init *cmaf.Init, group uint64, first int) iter.Seq2[Frame, error] {
+func (t *Track) SparseFrames(ctx context.Context, init *cmaf.Init, group uint64, first int, only ...uint64) iter.Seq2[Frame, error] {
 	return func(yield func(Frame, error) bool) {
-		pass := pass{init: init, group: group, next: first, yield: yield, sparse: true}
+		pass := pass{init: init, group: group, next: first, only: only, yield: yield, sparse: true}
 		pass.run(ctx, t)
 	}
 }
@@ -99,17 +125,19 @@ type pass struct {
 	yield  func(Frame, error) bool
 	sparse bool // a single group may be left out
 	stall  time.Duration
+	only   []uint64 // see Frames
 
 	group   uint64
 	next    int               // the frame to yield next
 	reader  *container.Reader // of the group; nil before its first frame
 	length  int64             // of the group so far
 	skipped bool              // the group before was left out
+	unused  uint64            // numbers directly below group
 }
 
 // run yields frames and then an error. It returns false if yield has.
 func (p *pass) run(ctx context.Context, t *Track) bool {
-	frames := t.Read(p.group, mediaPriority, p.stall)
+	frames := t.Read(p.group, p.only, mediaPriority, p.stall)
 	defer frames.Close()
 	for whole := p.next == 0; ; {
 		item, err := frames.Next(ctx)
@@ -129,8 +157,10 @@ func (p *pass) run(ctx context.Context, t *Track) bool {
 			frames.SetFetches(ahead)
 			p.advance(false)
 			whole, err = true, context.Cause(ctx)
+		case item.Gap.Last == ordered.NoEnd:
+			err = moq.ErrNotFound
 		case item.Gap.Declared:
-			p.group, p.next = item.Gap.Last+1, 0
+			p.group, p.next, p.unused = item.Gap.Last+1, 0, p.unused+item.Gap.Last+1-p.group
 		case p.sparse && !p.skipped && errors.Is(item.Gap.Err, moq.ErrNotFound):
 			p.advance(true)
 			if item.Gap.Last > item.Gap.First { // the reader reports a hole as one gap or several, as its fetches fail
@@ -148,7 +178,7 @@ func (p *pass) run(ctx context.Context, t *Track) bool {
 // advance goes on to the next group.
 func (p *pass) advance(skipped bool) {
 	p.group++
-	p.next, p.reader, p.length, p.skipped = 0, nil, 0, skipped
+	p.next, p.reader, p.length, p.skipped, p.unused = 0, nil, 0, skipped, 0
 }
 
 // unpack yields the pieces of a frame, unless that comes before the first. more is false if yield has returned that.
@@ -172,6 +202,9 @@ func (p *pass) unpack(item ordered.Item) (more bool, damaged error) {
 	stamp, _ := frame.Time(uint32(time.Second))
 	for piece, media := range hlsindex.Pieces(item.Group, item.Index, len(item.Payload), p.init.Timescale, samples) {
 		p.length += piece.End - piece.DTS
+		if piece.BeginsGroup() {
+			piece.Unused = p.unused
+		}
 		if !p.yield(Frame{piece, media, time.Duration(stamp)}, nil) {
 			return false, nil
 		}

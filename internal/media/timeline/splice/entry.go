@@ -10,6 +10,7 @@ import (
 	"github.com/moqmesh/moqmesh/internal/media/hlsindex"
 	"github.com/moqmesh/moqmesh/internal/media/hlsindex/feed"
 	"github.com/moqmesh/moqmesh/internal/media/timeline"
+	"github.com/moqmesh/moqmesh/internal/ordered"
 	"github.com/moqmesh/moqmesh/moq"
 )
 
@@ -78,7 +79,7 @@ func entryOf(ctx context.Context, source feed.Source, name string, t Takeover) (
 	ctx, cancel = context.WithTimeout(ctx, searchTimeout)
 	defer cancel()
 	for key.group > t.Lowest[name] && zero.Add(key.time).After(t.Since) {
-		earlier, ok := fetchKeyFrame(ctx, sub.Track(), info, key.group-1)
+		earlier, ok := fetchKeyFrame(ctx, sub.Track(), info, ordered.Before(sub.Track(), key.group))
 		if ok && earlier.time < t.Floor && t.LeftOut != nil && !t.Since.IsZero() {
 			t.LeftOut(errMidGroup)
 		}

@@ -153,7 +153,7 @@ func cutOf(ctx context.Context, replay feed.Source, of hlsindex.Rendition, open 
 	}
 	defer track.Close()
 	span := hlsindex.NewSpan(*of.HLS, of.Video, open)
-	for f, err := range track.Frames(ctx, init, open.Group, open.Frame) {
+	for f, err := range track.Frames(ctx, init, open.Group, open.Frame, track.Recorded(ctx, open.Group)...) {
 		if err != nil || span.MayEndAt(f.Frame) {
 			break
 		}
