@@ -10,6 +10,7 @@ import (
 	"slices"
 	"strconv"
 	"strings"
+	"time"
 
 	mediacatalog "github.com/moqmesh/moqmesh/internal/media/catalog"
 	"github.com/moqmesh/moqmesh/internal/media/cea608"
@@ -27,7 +28,8 @@ type (
 	hangRoot struct {
 		Video *hangVideo `json:"video,omitempty"`
 		Audio *hangAudio `json:"audio,omitempty"`
-		Clock *hangClock `json:"clock,omitempty"`
+		Sync  *hangSync  `json:"sync,omitempty"`
+		Clock *hangClock `json:"clock,omitempty"`      // of draft 03; unlike that of Sync, it is corrected
 		Run   string     `json:"run,omitempty"`        // ours: tells this publisher's group numbers from those of an earlier one
 		Data  any        `json:"dataTracks,omitempty"` // ours
 	}
@@ -59,7 +61,8 @@ type (
 		Description string          `json:"description,omitempty"`
 		SampleRate  int             `json:"sampleRate"`
 		Channels    int             `json:"numberOfChannels"`
-		Language    string          `json:"language,omitempty"` // ours
+		Lang        string          `json:"lang,omitempty"`
+		Language    string          `json:"language,omitempty"` // ours, for players up to 0.5.0
 		Bitrate     int             `json:"bitrate,omitempty"`
 		Jitter      int             `json:"jitter,omitempty"`
 		Container   hangContainer   `json:"container"`
@@ -69,6 +72,11 @@ type (
 		Kind string `json:"kind"`
 		Init string `json:"init,omitempty"` // base64
 	}
+	// hangSync must not change while the broadcast lasts.
+	hangSync struct {
+		Clock    *hangClock `json:"clock,omitempty"`
+		Interval int64      `json:"interval"` // ms within which each track starts a group
+	}
 	// hangClock is the wall time of PTS 0.
 	hangClock struct {
 		Wall      int64 `json:"wall"` // since 2020-01-01 UTC
@@ -77,7 +85,10 @@ type (
 )
 
 func (w *Writer) hangCatalog() []byte {
-	root := hangRoot{Clock: w.clock.hang(), Run: w.run}
+	if interval := w.index.KeyInterval(); w.sync == nil && interval > 0 { // by then the clock has had its first correction
+		w.sync = &hangSync{w.clock.hang(), (interval + time.Millisecond - 1).Milliseconds()}
+	}
+	root := hangRoot{Sync: w.sync, Clock: w.clock.hang(), Run: w.run}
 	if len(w.data.listed) > 0 {
 		root.Data = mediacatalog.HangData(w.data.listed)
 	}
@@ -99,7 +110,8 @@ func (w *Writer) hangCatalog() []byte {
 		}
 		root.Audio.Renditions[t.name] = hangAudioRendition{
 			Codec: t.Codec, Description: hex.EncodeToString(t.Description), SampleRate: t.SampleRate, Channels: t.Channels,
-			Language: t.Language, Bitrate: t.bitrate, Jitter: t.jitterMillis(), Container: container, HLS: t.index.Field(t.name),
+			Lang: t.Language, Language: t.Language, Bitrate: t.bitrate, Jitter: t.jitterMillis(), Container: container,
+			HLS: t.index.Field(t.name),
 		}
 	}
 	return encode(root)

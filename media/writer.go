@@ -61,6 +61,7 @@ type Writer struct {
 	failed    error    // of a held sample that Restart has published
 	line      timeline
 	clock     wallClock
+	sync      *hangSync // nil until the first groups have been measured
 	data      dataTracks
 	newest    boundary // the video group with the highest number; zero = none yet
 

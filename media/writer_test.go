@@ -253,3 +253,24 @@ func TestSingleRenditionHasBitrates(t *testing.T) {
 		}
 	}
 }
+
+// Readers of hang 04 need "sync" and "lang". The first stays as it was when the clock is corrected.
+func TestWriterStatesSyncAndLang(t *testing.T) {
+	b := newBench(t)
+	b.audio.Language = "de"
+	b.play(3000, 0)
+	var first, later hangRoot
+	b.check(json.Unmarshal(b.w.hangCatalog(), &first))
+	if s := first.Sync; s == nil || s.Interval != 1000 || *s.Clock != *first.Clock || first.Audio.Renditions["audio"].Lang != "de" {
+		t.Fatalf("catalog %s, want the clock and an interval of 1000 in sync, and lang", b.w.hangCatalog())
+	}
+	for at := int64(3000); at < 5000; at += 40 { // faster than real time
+		b.now = b.now.Add(30 * time.Millisecond)
+		b.check(b.w.Sample(b.now, b.video, Sample{DTS: at, PTS: at, Key: at%1000 == 0, Payload: []byte{1}}))
+	}
+	b.check(b.w.Close())
+	b.check(json.Unmarshal(catalog(t, b.b), &later))
+	if *later.Clock == *first.Clock || *later.Sync.Clock != *first.Clock {
+		t.Errorf("clock %v and sync.clock %v after %v, want only the first corrected", later.Clock, later.Sync.Clock, first.Clock)
+	}
+}

@@ -149,7 +149,7 @@ export class MoqPublisher extends BaseElement {
       this.#panel.show("live", stream, { camera: source === "camera", link: this.#link(name) });
       stream.getVideoTracks()[0].addEventListener("ended", () => over.abort()); // the browser's own button, or a camera unplugged
       broadcast = new Broadcast("");
-      this.#studio = new Studio(stream, this.#panel.video, broadcast, failed);
+      this.#studio = new Studio(stream, this.#panel.video, broadcast, failed, this.lang);
       this.#studio.muted = this.muted;
       this.#studio.ticked = () => this.#data.advance();
       this.#data.carrier = this.#studio;

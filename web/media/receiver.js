@@ -7,6 +7,7 @@ import { alike } from "./catalog.js";
 import { Liveness, nextGroup } from "./liveness.js";
 import { RecentGroups } from "./recentgroups.js";
 import { broadcastOf } from "./renditions.js";
+import { selfContained } from "./samples.js";
 import { Sequence } from "./sequence.js";
 
 /** Milliseconds: how often the player looks for what is late. */
@@ -246,7 +247,7 @@ export class Receiver {
         const start = performance.now() - playing.came < RESUME[rendition.kind] + this.#owner.buffer() ? playing.sequence.next : -1;
         const onUnused = (/** @type {number} */ first, /** @type {number} */ last) => playing.sequence.unused(first, last);
         const options = { maxAge: MAX_AGE + this.#owner.buffer(), priority, start, onUnused };
-        track = await session.subscribe(broadcastOf(rendition, broadcast), rendition.track ?? rendition.name, options);
+        track = await session.subscribe(broadcastOf(rendition, broadcast), rendition.track ?? rendition.remoteName ?? rendition.name, options);
         if (over) return track.close();
         playing.reception = new Reception(); // another relay may be further away
         before(); // the session before is not needed any more
@@ -281,17 +282,18 @@ export class Receiver {
     const deliver = (/** @type {() => void} */ action) => (playing.held ? playing.held.push(action) : action());
     let frames = 0;
     try {
-      for await (const { payload, timestamp } of group) {
+      for await (const frame of group) {
         if (this.#owner.stopped()) return;
+        const { timestamp } = frame, payload = selfContained(rendition, frame, track.timescale);
         link.frame();
-        this.#owner.came(payload.length);
+        this.#owner.came(frame.payload.length);
         this.came = playing.came = performance.now();
         this.delivered = playing.link = link;
         recent?.add(group.sequence, frames, payload);
         const pts = (timestamp / track.timescale) * 1000, first = frames++ === 0;
         this.stamp = Math.max(this.stamp ?? 0, pts);
         playing.stamp = Math.max(playing.stamp, pts);
-        reception.frame(this.came, pts, payload.length, first);
+        reception.frame(this.came, pts, frame.payload.length, first);
         deliver(() => put(isPast(playing, pts) ? PAST : this.engine.open(rendition, payload, first, reception)));
       }
       if (!cancelled) recent?.end(group.sequence, frames);

@@ -2,7 +2,8 @@
 // and its groups. Times are in milliseconds.
 
 import { bestFirst } from "../abr/ladder.js";
-import { alike, read } from "./catalog.js";
+import { alike, audioOrder, read } from "./catalog.js";
+import { needsTimestamp, selfContained } from "./samples.js";
 import { readListing } from "./spans.js";
 import { Timeline } from "./timeline.js";
 
@@ -47,6 +48,7 @@ export class Replay {
   #connection = /** @type {Connection | null} */ (null);
   #over = new AbortController(); // of the connection
   #timelines = /** @type {Map<string, Timeline>} */ (new Map());
+  #timescales = /** @type {Map<string, number>} */ (new Map()); // by track
   #indexes = /** @type {Map<string, DataIndex>} */ (new Map()); // by data track
   #pages = /** @type {Map<number, import("./spans.js").Span[] | undefined>} */ (new Map()); // of the listing; undefined: it has not come
   #awaited = /** @type {Set<object>} */ (new Set()); // groups of which frames are due
@@ -134,17 +136,25 @@ export class Replay {
     const { signal: over, release } = either(signal, this.#over.signal);
     try {
       const options = { priority: rendition.kind === "audio" ? 200 : 128, signal: over };
+      const timescale = needsTimestamp(rendition) ? await this.#timescale(session, rendition.name) : 0;
       const response = await session.fetch(this.path, rendition.name, group.sequence, options);
       answered(response);
-      for await (const { payload } of response) {
+      for await (const frame of response) {
         this.#awaited.add(group);
         link.frame();
-        yield payload;
+        yield selfContained(rendition, frame, timescale);
       }
     } finally {
       release();
       this.rest(group, link);
     }
+  }
+
+  /** The timescale of a track, which the answer to a fetch does not tell. @param {import("../moq.js").Session} session @param {string} name */
+  async #timescale(session, name) {
+    const timescale = this.#timescales.get(name) ?? await session.timescale(this.path, name);
+    this.#timescales.set(name, timescale);
+    return timescale;
   }
 
   /** Says that no frame of a group is due, so that the chooser does not take the silence for a dead relay. @param {object} group */
@@ -183,18 +193,19 @@ export class Replay {
   /** @param {any} catalog */
   #describe(catalog) {
     const { rotation, flip } = catalog.video ?? {};
-    this.catalog = read({ clock: catalog.clock, dataTracks: catalog.dataTracks });
+    this.catalog = read({ clock: catalog.clock, sync: catalog.sync, dataTracks: catalog.dataTracks });
     this.ended = catalog.replay?.ended === true;
     const listed = Object.entries(catalog.replay?.tracks ?? {}).slice(0, MOST).flatMap(([name, entry]) => formatsOf(name, entry));
     const tracks = listed.slice(0, MOST).flatMap(({ name, kind, rendition, ...place }) => {
       if (!rendition) return []; // only the MSF catalog has it
-      const { video, audio } = read({ [kind]: { renditions: { [name]: rendition }, rotation, flip } }), [now] = [...video, ...audio];
+      const entry = { ...rendition, enabled: true }; // what was recorded before it was disabled can be played
+      const { video, audio } = read({ [kind]: { renditions: { [name]: entry }, rotation, flip } }), [now] = [...video, ...audio];
       if (!now || typeof place.timeline !== "string" || !Number.isFinite(place.start)) return [];
       const track = this.tracks.find((t) => t.firstGroup === place.firstGroup && alike(t.rendition, now)) ?? { rendition: now }; // readers keep theirs
       return [Object.assign(track, place)];
     });
     const video = tracks.filter((t) => t.rendition.kind === "video").sort((a, b) => bestFirst(a.rendition, b.rendition));
-    const audio = tracks.filter((t) => t.rendition.kind === "audio"), names = Object.keys(catalog.audio?.renditions ?? {});
+    const audio = tracks.filter((t) => t.rendition.kind === "audio"), names = audioOrder(catalog);
     const place = (/** @type {RecordedTrack} */ { rendition: { name } }) => (names.includes(name) ? names.indexOf(name) : names.length);
     this.tracks = [...video, ...audio.sort((a, b) => place(a) - place(b))];
   }

@@ -16,6 +16,9 @@ const PACKET = 20;
 /** Milliseconds by which the time in the catalog may be wrong. */
 const DRIFT = 20;
 
+/** Milliseconds within which each track begins a group: the first picture after 2 s is a key frame. */
+const INTERVAL = 2100;
+
 /** What catalogs count times from. */
 const EPOCH = Date.UTC(2020, 0, 1);
 
@@ -28,6 +31,8 @@ const EPOCH = Date.UTC(2020, 0, 1);
 export class Packager {
   #broadcast;
   #wall;
+  #firstWall = /** @type {number | null} */ (null); // in the first catalog; hang allows "sync" no change
+  #lang;
   #hang;
   #msf;
   #tracks = /** @type {Record<string, Outgoing>} */ ({}); // by kind
@@ -38,8 +43,10 @@ export class Packager {
   #pictures = false; // have begun
   #heard = /** @type {number | null} */ (null); // the first sound
 
-  /** @param {import("../broadcast.js").Broadcast} broadcast @param {number} wall time of timestamp 0, in milliseconds since 1970 */
-  constructor(broadcast, wall) {
+  /** @param {import("../broadcast.js").Broadcast} broadcast @param {number} wall time of timestamp 0, in milliseconds since 1970
+   * @param {string} [lang] of the sound, as in BCP 47 */
+  constructor(broadcast, wall, lang) {
+    this.#lang = lang || undefined;
     this.#broadcast = broadcast;
     this.#wall = wall;
     const info = { priority: 100, timescale: 1e6, maxBytes: 0 };
@@ -89,8 +96,9 @@ export class Packager {
   #publish() {
     const all = Object.values(this.#tracks);
     if (all.length === 0) return; // a viewer could take an empty catalog for the newest
-    const media = msf(all), depends = all.map(({ name }) => name);
-    this.#write(this.#hang, { ...hang(all, this.#wall), dataTracks: hangData(this.#data) });
+    this.#firstWall ??= this.#wall;
+    const media = msf(all, this.#lang), depends = all.map(({ name }) => name), sync = { clock: clockOf(this.#firstWall), interval: INTERVAL };
+    this.#write(this.#hang, { ...hang(all, this.#lang), sync, clock: clockOf(this.#wall), dataTracks: hangData(this.#data) });
     this.#write(this.#msf, { ...media, tracks: [...media.tracks, ...this.#data.map((listed) => msfData(listed, depends))] });
   }
 
@@ -169,27 +177,32 @@ export class Packager {
   }
 }
 
-/** @param {Outgoing[]} tracks @param {number} wall */
-function hang(tracks, wall) {
+/** @param {number} wall in milliseconds since 1970 */
+function clockOf(wall) {
+  return { wall: Math.round((wall - EPOCH) * 1000), timescale: 1e6 };
+}
+
+/** @param {Outgoing[]} tracks @param {string} [lang] */
+function hang(tracks, lang) {
   const of = (/** @type {string} */ kind) => {
     const renditions = tracks.filter(({ format }) => format.kind === kind).map(({ name, format, init }) => [name, {
       codec: format.codec, container: { kind: "cmaf", init },
-      ...(kind === "audio" ? { sampleRate: format.sampleRate, numberOfChannels: format.channels, jitter: TOGETHER * PACKET }
+      ...(kind === "audio" ? { sampleRate: format.sampleRate, numberOfChannels: format.channels, jitter: TOGETHER * PACKET, lang }
         : { description: hexOf(format.description), codedWidth: format.width, codedHeight: format.height, framerate: format.framerate, bitrate: format.bitrate }),
     }]);
     return renditions.length > 0 ? { renditions: Object.fromEntries(renditions) } : undefined;
   };
-  return { video: of("video"), audio: of("audio"), clock: { wall: Math.round((wall - EPOCH) * 1000), timescale: 1e6 } };
+  return { video: of("video"), audio: of("audio") };
 }
 
-/** With init segments in the tracks for draft 00, and in a list for later ones. @param {Outgoing[]} tracks */
-function msf(tracks) {
+/** With init segments in the tracks for draft 00, and in a list for later ones. @param {Outgoing[]} tracks @param {string} [lang] */
+function msf(tracks, lang) {
   return {
     version: 1,
     initDataList: tracks.map(({ name, init }) => ({ id: name, type: "inline", data: init })),
     tracks: tracks.map(({ name, format, init }) => ({
       name, packaging: "cmaf", isLive: true, role: format.kind, renderGroup: 1, codec: format.codec, timescale: format.timescale, initData: init, initRef: name,
-      ...(format.kind === "audio" ? { samplerate: format.sampleRate, channelConfig: String(format.channels) }
+      ...(format.kind === "audio" ? { samplerate: format.sampleRate, channelConfig: String(format.channels), lang }
         : { altGroup: 1, width: format.width, height: format.height, framerate: format.framerate }),
     })),
   };

@@ -31,11 +31,12 @@ export class Studio {
   #over = new AbortController();
 
   /** @param {MediaStream} stream @param {HTMLVideoElement} video that shows it
-   * @param {import("../broadcast.js").Broadcast} broadcast @param {(err: Error) => void} failed */
-  constructor(stream, video, broadcast, failed) {
+   * @param {import("../broadcast.js").Broadcast} broadcast @param {(err: Error) => void} failed
+   * @param {string} [lang] of the sound, as in BCP 47 */
+  constructor(stream, video, broadcast, failed, lang) {
     this.#stream = stream;
     this.#video = video;
-    this.#packager = new Packager(broadcast, Date.now());
+    this.#packager = new Packager(broadcast, Date.now(), lang);
     this.#pictures = new Pictures({ begin: (format) => this.#begin(format), put: (chunk) => this.#packager.picture(chunk), failed });
     this.#run(failed).catch(failed);
   }

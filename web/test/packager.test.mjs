@@ -23,7 +23,7 @@ function studio() {
     };
     return track;
   };
-  const packager = new Packager(broadcast, WALL);
+  const packager = new Packager(broadcast, WALL, "de");
   const newest = (name) => JSON.parse(new TextDecoder().decode(tracks[name].at(-1).frames[0].payload));
   return { packager, tracks, newest, sequences: (name) => tracks[name].map((g) => g.sequence) };
 }
@@ -97,6 +97,14 @@ test("the catalog follows the source's clock", () => {
   assert.equal(tracks["catalog.json"].length, 1);
   packager.correct(WALL + 50);
   assert.equal(read(newest("catalog.json")).wall, WALL + 50);
+  assert.equal(read({ sync: newest("catalog.json").sync }).wall, WALL, "the clock of sync has changed");
+});
+
+test("the catalogs state the language, and the interval of groups", () => {
+  const { packager, newest } = studio();
+  packager.begin(SOUND);
+  const { audio, sync } = newest("catalog.json");
+  assert.deepEqual([audio.renditions.audio.lang, newest("catalog").tracks[0].lang, sync.interval], ["de", "de", 2100]);
 });
 
 test("there is no catalog before there are tracks", () => {

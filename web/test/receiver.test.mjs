@@ -3,6 +3,7 @@ import test from "node:test";
 import { Bell } from "../broadcast.js";
 import { Receiver } from "../media/receiver.js";
 import { Renditions } from "../media/renditions.js";
+import { samplesOf } from "../media/samples.js";
 import { calm } from "./clock.mjs";
 
 const HIGH = { kind: "video", name: "high", height: 360 }, LOW = { kind: "video", name: "low", height: 180 };
@@ -163,4 +164,15 @@ test("a language that the engine refuses is not received any further", async (t)
   await send(GERMAN, 0, 7000);
   await choose(GERMAN);
   assert.equal(tracks.de.over, true);
+});
+
+test("a track of another broadcast is asked for by its name there, and raw frames get the time of MoQ", async (t) => {
+  const raw = { kind: "video", name: "id", remoteName: "far", broadcast: "other", container: "raw" };
+  const { receiver, groups } = await playingHigh(t), times = [];
+  receiver.engine.open = (rendition, payload) => times.push(...samplesOf(rendition, payload, true).map(({ pts }) => pts));
+  receiver.take("video", raw);
+  await calm();
+  groups.far.push({ timestamp: 40, payload: new Uint8Array(1) });
+  await calm();
+  assert.deepEqual(times, [40_000]);
 });

@@ -1,6 +1,6 @@
 import assert from "node:assert/strict";
 import test from "node:test";
-import { samplesOf } from "../media/samples.js";
+import { samplesOf, selfContained } from "../media/samples.js";
 import { box, fragment } from "./boxes.mjs";
 
 test("a fragment is taken apart", () => {
@@ -19,4 +19,15 @@ test("the older container has a time before each sample", () => {
   const payload = new Uint8Array([0x83, 0x82, 0xeb, 0xf5, 1, 2]);
   assert.deepEqual(samplesOf(rendition, payload, false), [{ pts: 58_911_733, key: false, data: new Uint8Array([1, 2]) }]);
   assert.deepEqual(samplesOf(rendition, payload.subarray(0, 4), false), [], "a mark");
+});
+
+test("frames of loc, raw and cts get their times", () => {
+  for (const [container, bytes, want] of [
+    ["raw", [7], [40_000]], ["cts", [0x40, 80, 7], [120_000]], ["loc", [2, 0x10, 9, 7], [9]], ["loc", [2, 0x06, 9, 7], [9]],
+    ["loc", [8, 0x08, 0x43, 0xe8, 1, 1, 0xff, 7, 10, 7], [10_000]], // a timescale, and a property with bytes
+    ["raw", [], []], ["cts", [], []], ["cts", [3], []], ["loc", [0, 7], []], ["loc", [2, 0x10], []], ["loc", [4, 0x08, 0, 8, 1, 7], []],
+  ]) {
+    const rendition = { container, kind: "video" }, payload = selfContained(rendition, { payload: Uint8Array.from(bytes), timestamp: 40 }, 1000);
+    assert.deepEqual(samplesOf(rendition, payload, true), want.map((pts) => ({ pts, key: true, data: Uint8Array.of(7) })), `${container} ${bytes}`);
+  }
 });

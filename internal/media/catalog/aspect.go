@@ -5,10 +5,10 @@ import (
 	"math"
 )
 
-// DisplayAspect returns the width by the height at which the catalogs say to show a track; 0 = its pixels are square.
-func (d Documents) DisplayAspect(track string) float64 {
+// DisplayAspect returns the width by the height at which the catalogs say to show a rendition; 0 = its pixels are square.
+func (d Documents) DisplayAspect(key string) float64 {
 	for _, e := range d.Entries() {
-		if e.Name != track {
+		if e.Key != key {
 			continue
 		}
 		hang, msf := Fields(e.Hang), Fields(e.MSF)

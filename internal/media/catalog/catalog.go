@@ -25,7 +25,8 @@ type Documents struct{ Hang, MSF json.RawMessage }
 
 // Entry is what the catalogs say about a track. It needs nothing else of them.
 type Entry struct {
-	Name      string
+	Key       string // in the catalog; "" = the same as Name
+	Name      string // of the track
 	Kind      string // Video, Audio, or "" for other tracks
 	Hang, MSF json.RawMessage
 }
@@ -43,21 +44,20 @@ func (d Documents) Run() string {
 // IsReplay reports whether an archive has written the catalogs.
 func (d Documents) IsReplay() bool { return Fields(d.Hang)["replay"] != nil }
 
-// Entries returns the tracks of this broadcast: hang's renditions by section and name, and then the others of MSF in their order.
+// Entries returns the tracks of this broadcast: hang's renditions by section, and then the others of MSF in their order.
 func (d Documents) Entries() (all []Entry) {
 	places := make(map[string]int)
 	entry := func(name string) *Entry {
 		if _, ok := places[name]; !ok {
-			places[name], all = len(all), append(all, Entry{Name: name})
+			places[name], all = len(all), append(all, Entry{Key: name, Name: name})
 		}
 		return &all[places[name]]
 	}
 	root := Fields(d.Hang)
 	for _, section := range slices.Sorted(maps.Keys(root)) {
-		renditions := Fields(Fields(root[section])["renditions"])
-		for _, name := range slices.Sorted(maps.Keys(renditions)) {
-			if Get[string](Fields(renditions[name]), "broadcast") == "" {
-				*entry(name) = Entry{Name: name, Kind: kind(section), Hang: renditions[name]}
+		for _, e := range hangEntries(root, section) {
+			if !e.external() {
+				*entry(e.Name) = e
 			}
 		}
 	}
@@ -90,6 +90,9 @@ func initData(root Object) Object {
 func (d Documents) References() []string { return references(nil, Fields(d.Hang), maxDepth) }
 
 func references(names []string, o Object, depth int) []string {
+	if tooNew(o) || Get[string](o, "broadcast") != "" {
+		return names
+	}
 	if name := Get[string](o, "track"); name != "" {
 		names = append(names, name)
 	}
@@ -120,15 +123,12 @@ func msfKind(entry Object) string {
 	return ""
 }
 
-// Renditions returns the video and then the audio, each in the order of Entries. The first audio is the default.
+// Renditions returns the video and then the audio that can be chosen, each in the order of Entries. The first audio is the default.
 func (d Documents) Renditions() (all []Rendition) {
-	entries := d.Entries()
+	entries, isReplay := d.Entries(), d.IsReplay()
 	for _, kind := range []string{Video, Audio} {
-		for _, e := range entries {
-			if e.Kind == kind {
-				all = append(all, e.Rendition())
-			}
-		}
+		ofKind := slices.DeleteFunc(slices.Clone(entries), func(e Entry) bool { return e.Kind != kind })
+		all = append(all, selectable(ofKind, isReplay)...)
 	}
 	return all
 }
@@ -137,12 +137,8 @@ func (d Documents) Renditions() (all []Rendition) {
 func (d Documents) External() (all []Rendition) {
 	root := Fields(d.Hang)
 	for _, kind := range []string{Video, Audio} {
-		renditions := Fields(Fields(root[kind])["renditions"])
-		for _, name := range slices.Sorted(maps.Keys(renditions)) {
-			if Get[string](Fields(renditions[name]), "broadcast") != "" {
-				all = append(all, Entry{Name: name, Kind: kind, Hang: renditions[name]}.Rendition())
-			}
-		}
+		external := slices.DeleteFunc(hangEntries(root, kind), func(e Entry) bool { return !e.external() })
+		all = append(all, selectable(external, false)...)
 	}
 	return all
 }

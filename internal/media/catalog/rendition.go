@@ -18,6 +18,8 @@ const (
 	Legacy  = "legacy"   // a timestamp precedes the codec's data
 	HangLOC = "hang-loc" // "loc" in hang: properties precede it
 	LOC     = "loc"      // "loc" in MSF: the timestamp is that of the object
+	Raw     = "raw"      // only the codec's data; the timestamp is that of the frame
+	CTS     = "cts"      // the frame's timestamp is the decode time, and an offset to the presentation time precedes the data
 )
 
 // Rendition is a track of video or audio. What the catalog does not say is zero.
@@ -43,14 +45,15 @@ type Rendition struct {
 // Rendition describes the track by hang, or else by MSF.
 func (e Entry) Rendition() Rendition {
 	o := Fields(e.Hang)
-	r := Rendition{Key: e.Name, Name: cmp.Or(Get[string](o, "track"), e.Name), Video: e.Kind == Video}
+	r := Rendition{Key: cmp.Or(e.Key, e.Name), Name: cmp.Or(Get[string](o, "track"), e.Name), Video: e.Kind == Video}
 	if o != nil {
 		r.readHang(o)
 	} else {
 		o = Fields(e.MSF)
 		r.readMSF(o)
 	}
-	r.Codec, r.FrameRate, r.Language = Get[string](o, "codec"), Get[float64](o, "framerate"), Get[string](o, "lang")
+	r.Codec, r.FrameRate = Get[string](o, "codec"), Get[float64](o, "framerate")
+	r.Language = cmp.Or(Get[string](o, "lang"), Get[string](o, "language")) // recordings up to 0.5.0 have only the second
 	r.Bitrate, r.Transcoded = int(Get[uint32](o, "bitrate")), Get[transcoded.Origin](o, "transcoded")
 	for _, d := range o.List("accessibility") {
 		r.Captions = r.Captions.Union(cea608.Descriptor{Scheme: Get[string](d, "scheme"), Value: Get[string](d, "value")}.Channels())

@@ -1,4 +1,4 @@
-// Package container reads the frames of a track as samples of CMAF, whether they are in CMAF, in hang's "legacy", or in LOC.
+// Package container reads the frames of a track as samples of CMAF, whether they are in CMAF, in LOC, or in one of hang's own containers.
 //
 // [Describe] makes an init segment for a track that has none, and notes the container in it. So the init segment is all that a
 // [Reader] needs, and whoever has it makes the same samples of a group.
@@ -52,10 +52,10 @@ func (f videoFormat) hasNALUnits() bool { return f.codec == media.H264 || f.code
 func Describe(r catalog.Rendition, frame []byte) (t Track, err error) {
 	switch t.Rendition = r; r.Container {
 	case catalog.CMAF:
-	case catalog.Legacy, catalog.HangLOC, catalog.LOC:
+	case catalog.Legacy, catalog.HangLOC, catalog.LOC, catalog.Raw, catalog.CTS:
 		err = t.makeInit(frame)
 	default:
-		err = fmt.Errorf("unsupported container %.40q: want cmaf, legacy or loc", r.Container)
+		err = fmt.Errorf("unsupported container %.40q: want cmaf, legacy, loc, raw or cts", r.Container)
 	}
 	if err == nil {
 		t.Parsed, err = cmaf.ParseInit(t.Init)

@@ -29,6 +29,9 @@ var frames = []struct {
 	{catalog.LOC, "avc1.64001e", "", annexB, sized, 900, 3000},
 	{catalog.LOC, "mp4a.40.2", "\x11\x90", "\x0a\x00aac", "aac", 480, 1024},
 	{catalog.Legacy, "mp4a.40.2", "", "\x67\x10\xff\xf1\x4c\x80\x01\x5f\xfcaac", "aac", 480, 1024},
+	{catalog.Raw, "avc3.64001e", "", annexB, sized, 900, 3000},
+	{catalog.Raw, "opus", "", "\x0a\x00x", "\x0a\x00x", 480, 1920}, // it begins like LOC's private properties
+	{catalog.CTS, "avc3.64001e", "", "\x03" + annexB, sized, 900, 3000},
 	{catalog.Legacy, "opus", "", "\x67\x10\xf0x", "\xf0x", 480, 480},
 }
 
@@ -50,8 +53,11 @@ func TestContainers(t *testing.T) {
 			t.Fatalf("%s in %s: %+v, %v", c.codec, c.container, track.Parsed, err)
 		}
 		f := Frame{Timestamp: 77, Timescale: 1000, Payload: []byte(c.frame)}
-		if c.container == catalog.LOC {
+		switch c.container {
+		case catalog.LOC, catalog.Raw:
 			f.Timestamp = 10
+		case catalog.CTS:
+			f.Timestamp = 7
 		}
 		got, err := NewReader(track.Parsed).Samples(nil, f)
 		if err != nil || len(got) != 1 || string(got[0].Payload) != c.want || got[0].PTS != c.pts || got[0].Duration != c.duration || !got[0].Key {

@@ -31,6 +31,9 @@ func unwrap(container string, format videoFormat, f Frame) (Frame, error) {
 		f.Timestamp, f.Timescale = in.next(), microseconds
 	case catalog.HangLOC:
 		f.Timestamp, f.Timescale, in.short = locTime(in.block())
+	case catalog.Raw:
+	case catalog.CTS:
+		f.Timestamp += in.next()
 	default:
 		// From draft 04 on a block of private properties comes first, and nothing tells the drafts apart. No encoder's frame begins
 		// like an empty block, and NAL units do not begin like any block.

@@ -65,6 +65,7 @@ type Author struct {
 	renditions []*rendition
 
 	target, part time.Duration // 0 = not decided yet
+	keyInterval  time.Duration // see KeyInterval
 	waiting      []arrival     // until then
 	timeline     *timeline     // the newest
 }
@@ -153,6 +154,9 @@ func (a *Author) find(track string) *rendition {
 
 // Decided reports whether the target duration is known. Until then nothing is published.
 func (a *Author) Decided() bool { return a.target > 0 }
+
+// KeyInterval returns how long groups last at most, as far as the first ones show; 0 = not decided yet.
+func (a *Author) KeyInterval() time.Duration { return a.keyInterval }
 
 // Field returns what a catalog says about the index of a track; nil = it has none, or not yet.
 func (a *Author) Field(track string) *Field {

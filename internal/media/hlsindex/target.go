@@ -67,6 +67,10 @@ func (a *Author) Decide() (err error) {
 	}
 	a.target = (cmp.Or(a.opts.Target, interval-intervalJitter) + time.Second - 1).Truncate(time.Second)
 	a.target = min(max(a.target, MinTarget), MaxTarget)
+	a.keyInterval = max(video.longest, a.target)
+	if video.regular {
+		a.keyInterval = max(video.longest, time.Second) // audio has no very short groups
+	}
 	a.part = max(cmp.Or(a.opts.Part, DefaultPart), MinPart)
 	if video.samples > 0 && video.elapsed() > 0 {
 		// Whole frames, or parts would fall short of 85 %. The extra millisecond is for timestamps that were rounded.

@@ -17,7 +17,7 @@ func catalogOf(source feed.Listing, renditions []*rendition) []byte {
 		if t == nil {
 			continue
 		}
-		entry := inherit(fieldsOf(source, r.plan.from), "framerate", "jitter", "language", "accessibility")
+		entry := inherit(fieldsOf(source, r.plan.from), "framerate", "jitter", "lang", "language", "accessibility")
 		entry["codec"], entry["description"] = t.Codec, hex.EncodeToString(t.Description)
 		entry["container"] = object{"kind": catalog.CMAF, "init": t.Init}
 		entry["bitrate"], entry["transcoded"] = r.plan.output.Bitrate, r.plan.origin
@@ -28,7 +28,7 @@ func catalogOf(source feed.Listing, renditions []*rendition) []byte {
 		}
 	}
 	theirs := catalog.Fields(source.Hang)
-	root := inherit(theirs, "clock")
+	root := inherit(theirs, "clock", "sync")
 	for kind, entries := range map[string]object{catalog.Video: video, catalog.Audio: audio} {
 		if len(entries) > 0 {
 			section := inherit(catalog.Fields(theirs[kind]), "rotation", "flip")

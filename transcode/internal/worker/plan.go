@@ -119,9 +119,9 @@ func sourceOf(l feed.Listing, t container.Track) ladder.Source {
 // fieldsOf returns what the source's catalog says about a track.
 func fieldsOf(l feed.Listing, t container.Track) catalog.Object {
 	for _, e := range l.Entries() {
-		if e.Name == t.Key && e.Hang != nil {
+		if e.Key == t.Key && e.Hang != nil {
 			return catalog.Fields(e.Hang)
-		} else if e.Name == t.Key {
+		} else if e.Key == t.Key {
 			return catalog.Fields(e.MSF)
 		}
 	}

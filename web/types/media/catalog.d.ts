@@ -1,15 +1,19 @@
 export type Rendition = {
     /**
-     * of its track
+     * of its track; of one in another broadcast, its ID in the catalog
      */
     name: string;
+    /**
+     * of its track in that broadcast
+     */
+    remoteName?: string;
     kind: "video" | "audio";
     codec: string;
     /**
      * for the decoder
      */
     description?: Uint8Array;
-    container: "cmaf" | "legacy";
+    container: "cmaf" | "legacy" | "loc" | "raw" | "cts";
     /**
      * head of the MP4, with cmaf
      */
@@ -88,6 +92,8 @@ export declare function read(catalog: any): {
 export declare function newestOnly(): (now: number, sequence: number) => boolean;
 /** Whether a decoder that is set up for one plays the other. @param {Rendition} a @param {Rendition} b */
 export declare function alike(a: Rendition, b: Rendition): boolean;
+/** The names of all audio tracks that a catalog lists, the default first. @param {any} catalog @returns {string[]} */
+export declare function audioOrder(catalog: any): string[];
 /** The boxes of an MP4, each as its name and what is in it. @param {Uint8Array} bytes @returns {Generator<[string, Uint8Array]>} */
 export declare function boxes(bytes: Uint8Array): Generator<[string, Uint8Array]>;
 /** What is in the box at the end of a path; throws where there is none. @param {Uint8Array} bytes @param {string[]} path */

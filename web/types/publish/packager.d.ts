@@ -23,8 +23,9 @@ export type Chunk = {
 /** An encoded picture or packet of sound; time in microseconds. @typedef {{ time: number, key: boolean, data: Uint8Array }} Chunk */
 export declare class Packager {
     #private;
-    /** @param {import("../broadcast.js").Broadcast} broadcast @param {number} wall time of timestamp 0, in milliseconds since 1970 */
-    constructor(broadcast: import("../broadcast.js").Broadcast, wall: number);
+    /** @param {import("../broadcast.js").Broadcast} broadcast @param {number} wall time of timestamp 0, in milliseconds since 1970
+     * @param {string} [lang] of the sound, as in BCP 47 */
+    constructor(broadcast: import("../broadcast.js").Broadcast, wall: number, lang?: string);
     /** Says what follows: all tracks at the beginning, and one that changes. That gets another name, so that no player feeds a decoder
      * with what it was not made for. @param {import("./mp4.js").Format[]} formats */
     begin(...formats: import("./mp4.js").Format[]): void;

@@ -3,8 +3,9 @@ export declare class Studio {
     /** Is called a few times a second at least. */
     ticked: () => void;
     /** @param {MediaStream} stream @param {HTMLVideoElement} video that shows it
-     * @param {import("../broadcast.js").Broadcast} broadcast @param {(err: Error) => void} failed */
-    constructor(stream: MediaStream, video: HTMLVideoElement, broadcast: import("../broadcast.js").Broadcast, failed: (err: Error) => void);
+     * @param {import("../broadcast.js").Broadcast} broadcast @param {(err: Error) => void} failed
+     * @param {string} [lang] of the sound, as in BCP 47 */
+    constructor(stream: MediaStream, video: HTMLVideoElement, broadcast: import("../broadcast.js").Broadcast, failed: (err: Error) => void, lang?: string);
     /** Pictures that were encoded, and those that were left out. */
     get stats(): {
         pictures: any;

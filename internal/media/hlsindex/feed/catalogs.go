@@ -184,6 +184,9 @@ func (l *lister) list(ctx context.Context) error {
 	l.held = &Listing{Documents: l.docs}
 	before, waits, mayProbe := l.probes, false, !l.forHLS || !l.docs.IsReplay()
 	l.probes = make(map[string]*probe)
+	if err := l.docs.TooNew(); err != nil {
+		l.held.Skipped = append(l.held.Skipped, err)
+	}
 	for _, r := range l.renditions() {
 		if len(l.held.Tracks) == hlsindex.MaxRenditions || len(l.held.Skipped) == hlsindex.MaxRenditions {
 			l.held.Skipped = append(l.held.Skipped, fmt.Errorf("the catalog has more than %d tracks", hlsindex.MaxRenditions))
