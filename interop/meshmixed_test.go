@@ -93,7 +93,7 @@ func treeFlaw(ways map[string]testrelay.Route, from string) (flaws error) {
 }
 
 // TestMeshTie gives the relays d, e and f the same two ways of one price, and demands that they choose alike, for
-// broadcasts of several publishers. Relays of three makes do so on links without metrics, and ours on links with them.
+// broadcasts of several publishers. Relays of three makes do so, whether or not the links of ours carry metrics.
 func TestMeshTie(t *testing.T) {
 	t.Parallel()
 	both := []string{"b", "c"}
@@ -101,7 +101,7 @@ func TestMeshTie(t *testing.T) {
 	rust, older := testrelay.Plan{Kind: testrelay.Rust, Dials: both}, testrelay.Plan{Kind: testrelay.RustOlder, Dials: both}
 	rustMiddle := testrelay.Plan{Kind: testrelay.Rust, Dials: []string{"a"}}
 	for name, plans := range map[string]map[string]testrelay.Plan{
-		"with metrics":     {"a": {}, "b": middle, "c": middle, "d": ours, "e": ours, "f": ours},
+		"with metrics":     {"a": {}, "b": middle, "c": middle, "d": ours, "e": rust, "f": older},
 		"an old version":   {"a": {}, "b": middle, "c": middle, "d": {Dials: both, Speaks: "moq-lite-05"}, "e": rust, "f": older},
 		"behind moq-relay": {"a": {}, "b": rustMiddle, "c": rustMiddle, "d": ours, "e": rust, "f": rust},
 	} {
