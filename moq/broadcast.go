@@ -5,6 +5,7 @@ import (
 	"sync/atomic"
 	"time"
 
+	"github.com/moqmesh/moqmesh/internal/route"
 	"github.com/moqmesh/moqmesh/internal/sidepath"
 )
 
@@ -33,10 +34,11 @@ type Broadcast struct {
 	began     atomic.Int64 // when its publisher began it, in Unix ms; 0 = unknown. See since.go
 	announced atomic.Int64 // when this process first announced it as its own, likewise
 	advances  advances
-	replay    atomic.Bool   // see IsReplay
-	path      atomic.Value  // a string: where an origin last had it
-	publisher atomic.Uint64 // first hop of its routes; 0 = unknown, or this process
-	nearest   atomic.Uint64 // the relay at which the serving route begins, if the namespace is shared
+	replay    atomic.Bool                    // see IsReplay
+	path      atomic.Value                   // a string: where an origin last had it
+	publisher atomic.Uint64                  // first hop of its routes; 0 = unknown, or this process
+	identity  atomic.Pointer[route.Identity] // nil until an origin has it
+	nearest   atomic.Uint64                  // the relay at which the serving route begins, if the namespace is shared
 
 	others  func() []Source // other publishers of the name; nil: none
 	standby func() bool     // whether one of them is ready to take over; nil: no
@@ -180,6 +182,7 @@ func (b *Broadcast) reroute(source Source, now time.Time, wary bool) {
 		b.proven = b.source
 	}
 	b.source = source
+	b.listing.touch()
 	b.trial.begin(now)
 	var moving []*TrackWriter
 	for key, t := range b.tracks {
@@ -232,6 +235,7 @@ func (b *Broadcast) detach() (rerouted bool) {
 	b.mu.Lock()
 	defer b.mu.Unlock()
 	b.source, b.second, b.publishers = nil, nil, nil
+	b.listing.touch()
 	for key, t := range b.tracks {
 		t.mu.Lock()
 		t.feeds.end(feedSecond)
@@ -333,6 +337,7 @@ func (b *Broadcast) Close(err error) {
 		return
 	}
 	b.err = err
+	b.listing.touch()
 	for _, t := range b.tracks {
 		t.mu.Lock()
 		t.orphan = true

@@ -12,6 +12,14 @@ func (t *Track) Largest() (sequence uint64, frame int, ok bool) {
 	return g.Sequence, g.largestLocked(false), true
 }
 
+// Finished reports whether a group is in the track and gets no more frames.
+func (t *Track) Finished(sequence uint64) bool {
+	t.mu.Lock()
+	defer t.mu.Unlock()
+	g := t.findLocked(sequence)
+	return g != nil && g.finished
+}
+
 // largestObject is the largest object of a track that need not be among its groups.
 type largestObject struct {
 	position

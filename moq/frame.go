@@ -32,6 +32,11 @@ type TrackInfo struct {
 	MaxAge time.Duration
 	// Timescale is the number of timestamp units per second, 1 … 2^62-1.
 	Timescale uint64
+	// NumberedByTime: the number of each group is the timestamp of its first frame, and timestamps stay below 2^61 and do not
+	// decrease within a group. Only such a track has timestamps on moq-lite-07, and can be read from a time there.
+	NumberedByTime bool
+	// Refresh says when the publisher starts a new group for a viewer. The zero value is never.
+	Refresh Refresh
 }
 
 // DefaultTrackInfo applies where the protocol carries no info.

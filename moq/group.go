@@ -31,6 +31,7 @@ type Group struct {
 	objects   []Object    // for each frame of a subgroup, or of a group that was fetched as objects
 	pending   uint64      // missing payload bytes of the last frame
 	finished  bool        // no more frames will follow
+	afterEnd  uint64      // one past the end that CloseAt has stated; 0 = unknown
 	err       error       // why it ended early; chunks are gone
 	notes     []frameNote // what protocols keep with frames, in their order
 	noted     int         // bytes in notes and objects, with their overhead
@@ -73,7 +74,7 @@ func (g *Group) beginLocked(timestamp, size uint64) error {
 		return g.err
 	case g.finished || g.pending > 0:
 		return ErrWrongSize
-	case timestamp > wire.MaxVarint:
+	case timestamp > wire.MaxVarint || !g.keepsTimeLocked(timestamp):
 		return ErrTimestamp
 	case size > MaxFrame:
 		return ErrFrameTooLarge

@@ -93,6 +93,12 @@ func (r *GroupReader) Indivisible() bool {
 	return g.finished && r.g.first+len(g.frames) == 1
 }
 
+// Fits reports whether the group is complete, and has at most so many bytes in the encoding of Raw.
+func (r *GroupReader) Fits(bytes int) bool {
+	g := r.snapshot()
+	return g.finished && int(g.size) <= bytes
+}
+
 // run returns the contiguous bytes of g from pos, up to limit.
 func (r *GroupReader) run(g *groupSnapshot, limit uint32) []byte {
 	for r.chunk < len(g.sealed) && int(r.pos-r.base) >= len(g.sealed[r.chunk]) {
@@ -113,7 +119,8 @@ func (r *GroupReader) run(g *groupSnapshot, limit uint32) []byte {
 // Part is a piece of a group for protocols with another encoding: the header fields of a frame, if
 // Start is set, and the payload available so far.
 type Part struct {
-	Index     int // of the frame in its group
+	Group     uint64 // its number
+	Index     int    // of the frame in its group
 	Start     bool
 	Timestamp uint64
 	Previous  uint64 // timestamp of the previous frame; 0 for the cursor's first
@@ -155,7 +162,7 @@ func (r *GroupReader) Next() (p Part, state State, ok bool, err error) {
 		return p, g.restState(), false, nil
 	}
 	f := g.frames[r.frame]
-	p.Index = r.g.first + r.frame
+	p.Group, p.Index = r.g.Sequence, r.g.first+r.frame
 	if r.pos < f.body {
 		p.Start, p.Timestamp, p.Size = true, f.timestamp, uint64(f.size)
 		p.Note = g.note(r.frame)

@@ -4,6 +4,8 @@ import (
 	"maps"
 	"slices"
 	"sync"
+
+	"github.com/moqmesh/moqmesh/internal/gate"
 )
 
 // Sees reports whether the reader may see path when it watches prefix.
@@ -14,6 +16,7 @@ type listing struct {
 	mu       sync.Mutex // guards what follows
 	last     int
 	watchers map[int]func(TrackKey)
+	changed  gate.Gate // see Tracks
 }
 
 func (l *listing) add(report func(TrackKey)) (remove func()) {
@@ -38,6 +41,41 @@ func (l *listing) report(key TrackKey) {
 	for _, report := range l.watchers {
 		report(key)
 	}
+	l.changed.Open()
+}
+
+// touch wakes those who wait for another result of [Broadcast.Tracks].
+func (l *listing) touch() {
+	l.mu.Lock()
+	defer l.mu.Unlock()
+	l.changed.Open()
+}
+
+// ListedTrack is an entry of [Broadcast.Tracks].
+type ListedTrack struct {
+	Info     TrackInfo
+	Finished bool
+}
+
+// Tracks returns by name the tracks that this process publishes, or has been told about because
+// somebody reads them. changed is closed when that, or the broadcast's source, may have changed. It is nil if the broadcast has ended.
+func (b *Broadcast) Tracks() (tracks map[string]ListedTrack, changed <-chan struct{}) {
+	b.mu.Lock()
+	defer b.mu.Unlock()
+	if b.err == nil && (b.source != nil || !b.sourced) {
+		b.listing.mu.Lock()
+		changed = b.listing.changed.Next()
+		b.listing.mu.Unlock()
+	}
+	tracks = make(map[string]ListedTrack)
+	for key, t := range b.tracks {
+		t.mu.Lock()
+		if key.Suffix == "" && t.info != nil && t.err == nil {
+			tracks[key.Name] = ListedTrack{*t.info, t.complete}
+		}
+		t.mu.Unlock()
+	}
+	return tracks, changed
 }
 
 // WatchTracks calls report for each available track with known info, and for later ones, until stop

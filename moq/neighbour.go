@@ -62,13 +62,17 @@ func (n *Neighbour) SetLink(now time.Time, l route.Link) {
 // path must be clean (see wire.CleanPath). Invalid routes (with a loop, or too long) are ignored
 // until they change.
 func (n *Neighbour) Announce(now time.Time, path string, s Source, r route.Route) {
+	n.announce(now, path, supply{source: s}, r)
+}
+
+func (n *Neighbour) announce(now time.Time, path string, s supply, r route.Route) {
 	if route.IsPublication(path) || n.admits != nil && !n.announces(path) && !n.admits(path) {
 		return
 	}
 	if direct := len(r.Hops) == 2 && route.IsShared(r.Hops[0]); len(r.Hops) > 1 && !direct {
 		n.relay.Store(true)
 	}
-	n.learn(now, path, supply{source: s}, r)
+	n.learn(now, path, s, r)
 }
 
 // AdmitWith sets a function that is asked about each new path of the peer, without the origin's lock. If it returns false, the
@@ -95,7 +99,7 @@ func (n *Neighbour) learn(now time.Time, path string, s supply, r route.Route) {
 		s.publisher = r.Hops[0]
 	}
 	if r.Metrics != nil {
-		s.began = r.Metrics.Began
+		s.began, s.identity = r.Metrics.Began, r.Metrics.Identity
 	}
 	n.o.update(now, func(now time.Time) []route.Change {
 		known := n.o.names[path]
@@ -107,12 +111,16 @@ func (n *Neighbour) learn(now time.Time, path string, s supply, r route.Route) {
 		if s.surcharged {
 			n.noteSurchargeLocked(path)
 		}
+		old, again := known.supply(n.id)
 		known.drop(n.id)
 		known.supplies = append(known.supplies, s)
 		if !route.IsPublication(path) {
 			n.paths[path] = struct{}{}
 		}
 		changes, _ := n.o.table.Learn(now, n.id, path, r) // a refused hop list counts as no route
+		if again && !old.identity.Equal(s.identity) {
+			changes = append(changes, route.Change{Name: path})
+		}
 		return changes
 	})
 }

@@ -1,6 +1,9 @@
 package moq
 
-import "time"
+import (
+	"math"
+	"time"
+)
 
 const (
 	// newGroupInterval is the shortest time between two requests for a new group that go to the source. Each costs all
@@ -9,6 +12,38 @@ const (
 	// newGroupTimeout is how long a request that was not answered stands for later ones. It may have been lost with its route.
 	newGroupTimeout = 2 * time.Second
 )
+
+// Refresh is when a publisher starts a new group for a viewer, who can then begin without the rest of the current one.
+type Refresh struct {
+	// Ratio, if set, restricts that to groups whose later frames have more than so many times the bytes of the first.
+	Ratio Limit
+	// IntervalMillis is the least time between such groups. If it is set, a viewer who asks gets one whatever the ratio.
+	IntervalMillis Limit
+}
+
+// RefreshOnRequest is for a publisher that starts a group if a viewer asks, but not because one joins.
+var RefreshOnRequest = Refresh{Limit{true, math.MaxUint32}, Limit{true, uint64(newGroupInterval / time.Millisecond)}}
+
+// Offered reports whether the publisher ever does.
+func (r Refresh) Offered() bool { return r.Ratio.Set || r.IntervalMillis.Set }
+
+// Refresh calls [Track.RequestGroup] if the track's info says so: for a viewer who joins at the newest group or, if wanted is set,
+// who asks for a group from that number on.
+func (t *Track) Refresh(wanted Limit) {
+	t.mu.Lock()
+	defer t.mu.Unlock()
+	edge := t.edgeLocked()
+	if t.info == nil || !t.info.Refresh.Offered() || edge == nil || wanted.Set && wanted.V < t.request.reached {
+		return
+	}
+	rule, data := t.info.Refresh, edge.storage()
+	if rule.Ratio.Set && (!wanted.Set || !rule.IntervalMillis.Set) {
+		if len(data.frames) < 2 || uint64(data.size)-uint64(data.frames[1].start) <= rule.Ratio.V*uint64(data.frames[0].size) {
+			return
+		}
+	}
+	t.requestGroupLocked(t.request.reached)
+}
 
 // groupRequest merges the readers' requests for a new group, by the rules for NEW_GROUP_REQUEST in MoQ Transport.
 // Guarded by Track.mu.

@@ -39,6 +39,7 @@ type Origin struct {
 	table    *route.Table
 	now      time.Time // latest time known; a time in the past before the first
 	joined   uint64    // number of connections and publications so far
+	minted   uint64    // number of identities that were made up
 	names    map[string]*name
 	paths    pathList                         // the keys of names
 	serving  int                              // number of available names
@@ -80,8 +81,9 @@ type supply struct {
 	source Source
 	own    *Broadcast
 
-	publisher uint64 // first hop of the route; 0 = none
-	began     int64  // see [route.Metrics.Began]
+	publisher uint64          // first hop of the route; 0 = none
+	began     int64           // see [route.Metrics.Began]
+	identity  *route.Identity // nil = none was stated
 
 	surcharged bool // the price tells of trouble before the neighbour
 	foreign    bool // the route has crossed a link without our metrics
@@ -251,6 +253,7 @@ func (o *Origin) serveLocked(path string, n *name) {
 	if here {
 		n.b.publisher.Store(n.from)
 		n.dateLocked(s)
+		o.identifyLocked(n.b, s)
 	}
 }
 

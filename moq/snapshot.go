@@ -16,6 +16,7 @@ type groupSnapshot struct {
 	objects  []Object
 	size     uint32
 	whole    int // frames that have all of their payload
+	afterEnd uint64
 	finished bool
 	idle     bool // its only subgroup ended a while ago, but nothing has said that the group ends there
 	err      error
@@ -29,7 +30,7 @@ func (g *Group) publishLocked() {
 	data := g.storage()
 	s := &groupSnapshot{
 		frames: data.frames, notes: g.notes, objects: g.objects, size: uint32(data.size), whole: len(data.frames),
-		finished: g.finished, err: g.failureLocked(),
+		afterEnd: g.afterEnd, finished: g.finished, err: g.failureLocked(),
 	}
 	s.idle = g.set != nil && g.set.closed > 0 && !g.track.layered && g.set.idle()
 	if n := len(data.chunks); n > 0 {

@@ -154,6 +154,9 @@ func (s *Subscription) Update(opts SubscribeOptions) {
 	if opts.Start != old.Start {
 		s.below = time.Time{}
 		s.moveFloorLocked()
+		if opts.MaxAge > old.MaxAge { // the groups from the former floor on may have been too old
+			floor = s.lowest
+		}
 		s.returnLocked(min(floor, s.lowest))
 	} else if opts.MaxAge > old.MaxAge && opts.Start.Kind == StartFresh {
 		s.moveFloorLocked()

@@ -338,6 +338,7 @@ func (t *Track) closeLocked(err error) {
 		return
 	}
 	t.err = err
+	t.b.listing.touch()
 	if errors.Is(err, ErrUnroutable) {
 		t.endLifetimeLocked(err)
 	}

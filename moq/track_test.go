@@ -179,7 +179,7 @@ func TestReadersOfAllDialects(t *testing.T) {
 		t.Errorf("Raw() = %x, %v, %v, want %x", run, state, err, want)
 	}
 	p, _, ok, _ := parts.Next()
-	want := Part{Start: true, Timestamp: 1000, Size: 5, Payload: []byte("he")}
+	want := Part{Group: 7, Start: true, Timestamp: 1000, Size: 5, Payload: []byte("he")}
 	if diff := cmp.Diff(want, p); !ok || diff != "" {
 		t.Errorf("Next() (-want +got):\n%s", diff)
 	}

@@ -1,6 +1,7 @@
 package moq
 
 import (
+	"context"
 	"iter"
 	"slices"
 	"sort"
@@ -58,13 +59,17 @@ func (u unusedSet) with(r GroupRange) *unusedSet {
 // SkipGroups declares that the track never has a group from first to last. Call it before the group that follows them. It does
 // nothing if one of them has arrived.
 func (w *TrackWriter) SkipGroups(first, last uint64) {
-	t := w.t
+	w.t.skip(w.feed, first, last)
+}
+
+// skip is SkipGroups. f is nil if a fetched group has brought the news.
+func (t *Track) skip(f *feed, first, last uint64) {
 	if known, ok := t.Unused(first); first > last || last >= 1<<62 || ok && known.First <= first && last <= known.Last {
 		return
 	}
 	t.mu.Lock()
 	defer t.mu.Unlock()
-	if i := indexOf(t.groups, first); !w.feed.live() || i < len(t.groups) && t.groups[i].Sequence <= last {
+	if i := indexOf(t.groups, first); f != nil && !f.live() || i < len(t.groups) && t.groups[i].Sequence <= last {
 		return
 	}
 	var set unusedSet
@@ -111,6 +116,14 @@ func (t *Track) Unused(from uint64) (r GroupRange, ok bool) {
 func (t *Track) UnusedAt(number uint64) (r GroupRange, ok bool) {
 	r, ok = t.Unused(number)
 	return r, ok && r.First <= number
+}
+
+// AwaitUnused waits until a number is declared unused, or ctx ends. It is for one below the newest group.
+func (t *Track) AwaitUnused(ctx context.Context, number uint64) error {
+	return t.wait(ctx, func() bool {
+		_, unused := t.UnusedAt(number)
+		return unused
+	})
 }
 
 // UnusedCursor finds the unused numbers that a subscriber has not been told yet. The zero value has told none.

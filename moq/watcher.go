@@ -39,6 +39,8 @@ type Event struct {
 	// Below is the part of Path below the announced path, for TrackKey.Suffix. It is usually empty,
 	// except if the watched prefix is inside a broadcast.
 	Below string
+
+	identity *route.Identity
 }
 
 // Watcher reports the announcements at and below a prefix to one reader. If the prefix itself is
@@ -61,6 +63,8 @@ type Watcher struct {
 type report struct {
 	route route.Choice
 	b     *Broadcast // nil if it was told a standby route
+
+	identity *route.Identity // nil = unknown
 }
 
 // Watch starts with all available paths, sorted.
@@ -196,12 +200,12 @@ func (w *Watcher) reportLocked(path string) (ev Event, ok bool) {
 		ev.Change = Started
 	case !old.continues(now), !w.reader.Publications && old.takenOver(now):
 		ev.Change = Replaced
-	case old.b != now.b || !alike(old.route, now.route):
+	case old.b != now.b || !alike(old.route, now.route) || !old.identity.Equal(now.identity):
 		ev.Change, ev.Rerouted = Updated, !slices.Equal(old.route.Hops, now.route.Hops)
 	default:
 		return ev, false
 	}
-	ev.Route, ev.Broadcast = now.route, now.b
+	ev.Route, ev.Broadcast, ev.identity = now.route, now.b, now.identity
 	w.reported[path] = now
 	return ev, true
 }
@@ -233,8 +237,14 @@ func (o *Origin) offerLocked(path string, r Reader) *report {
 		return nil
 	}
 	offered := &report{route: c}
-	if n := o.names[path]; n != nil && o.continuesLocked(path, n, c) {
-		offered.b = n.b
+	if n := o.names[path]; n != nil {
+		if o.continuesLocked(path, n, c) {
+			offered.b = n.b
+		}
+		offered.identity = n.identityLocked(c, offered.b)
+	}
+	if c.Metrics != nil {
+		c.Metrics.Identity = offered.identity
 	}
 	if offered.b != nil && offered.b.moves && c.Metrics != nil {
 		c.Metrics.Began = offered.b.began.Load()

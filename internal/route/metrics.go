@@ -38,6 +38,8 @@ type Metrics struct {
 	// Began is when the broadcast was first seen, by its publisher or that one's relay, in Unix milliseconds; 0 = unknown. It has
 	// no part in routing, so the table neither keeps nor sets it.
 	Began int64
+	// Identity travels in the same way; nil = unknown.
+	Identity *Identity
 }
 
 // Equal reports whether both say the same. Either can be nil.
@@ -48,7 +50,7 @@ func (m *Metrics) Equal(o *Metrics) bool {
 	return m.Fallback == o.Fallback && m.Partial == o.Partial && m.Price == o.Price && m.Working == o.Working &&
 		m.Marginal == o.Marginal && m.Unshared == o.Unshared && m.Viewed == o.Viewed &&
 		m.Height == o.Height && m.Free == o.Free && slices.Equal(m.Cheapest, o.Cheapest) &&
-		m.SendPrice == o.SendPrice && m.Pays == o.Pays && m.Began == o.Began
+		m.SendPrice == o.SendPrice && m.Pays == o.Pays && m.Began == o.Began && m.Identity.Equal(o.Identity)
 }
 
 // compact returns nil if m follows from the cold cost, as it does for most routes, and otherwise a copy.
@@ -80,7 +82,7 @@ func (r *received) setMetrics(m Metrics, self uint64) {
 	m.Marginal, m.Height, m.Price = min(m.Marginal, r.cold), min(m.Height, r.cold), min(m.Price, MaxCost)
 	m.Unshared, m.Free = min(max(m.Unshared, 0), len(hops)-1), min(max(m.Free, 0), wireHops)
 	r.sendPrice = sendPriceOf(m.SendPrice)
-	m.SendPrice, m.Pays, m.Began = Price{}, Price{}, 0 // they are stored elsewhere, so that most routes compact to nil
+	m.SendPrice, m.Pays, m.Began, m.Identity = Price{}, Price{}, 0, nil // they are stored elsewhere, so that most routes compact to nil
 	r.hasMetrics, r.stated = true, compact(m, r.cold)
 }
 

@@ -50,6 +50,9 @@ func (p *pull) take(ok moqt.SubscribeOK) error {
 	}
 	dynamic, _ := number(moqt.PropertyDynamicGroups)
 	p.priority, p.dynamic, p.largest = info.Priority, dynamic == 1, ok.Params.Largest
+	if p.dynamic {
+		info.Refresh = moq.RefreshOnRequest
+	}
 	if !p.w.Track().IsReplay() {
 		p.w.SetProperties(stored)
 		p.w.SetLargest(p.largest.V.Group, p.largest.V.Object, p.largest.OK)
@@ -116,6 +119,9 @@ func (s *Session) describe(t *moq.Track, info moq.TrackInfo, asked moqt.Params) 
 	}
 	if info.MaxAge != moq.DefaultTrackInfo.MaxAge {
 		ps = append(ps, moqt.Property{ID: moqt.PropertyMaxCacheDuration, Number: uint64(info.MaxAge.Milliseconds())})
+	}
+	if info.Refresh.Offered() {
+		ps = append(ps, moqt.Property{ID: moqt.PropertyDynamicGroups, Number: 1})
 	}
 	return append(ps, moqt.Properties{
 		{ID: moqt.PropertyTimescale, Number: info.Timescale},
