@@ -153,6 +153,9 @@ func (c *Cursor) plan(ctx context.Context, end uint64) {
 
 // stepAt returns the step that begins at a position, without starting its fetch.
 func (c *Cursor) stepAt(position uint64) step {
+	if unused, ok := c.t.UnusedAt(position); ok && !c.t.IsReplay() && !c.backward {
+		return step{last: unused.Last, presence: replay.Unused, listed: true}
+	}
 	stretch, ok := c.listing.Find(c.convert(position))
 	switch {
 	case !ok || position > c.listedTo || time.Since(c.listedAt) > listingAge:

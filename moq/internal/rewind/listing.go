@@ -11,8 +11,14 @@ import (
 	"github.com/moqmesh/moqmesh/moq"
 )
 
+// declarationWait is by how much the refusal of a fetch can overtake the news that its number is unused.
+const declarationWait = 50 * time.Millisecond
+
 // list asks the source which groups a track has around one. The result covers that group; nil = the source does not say.
 func list(ctx context.Context, t *moq.Track, around uint64, priority uint8) (replay.Listing, error) {
+	if !t.IsReplay() {
+		return listKnown(ctx, t, around), nil
+	}
 	ctx, cancel := context.WithTimeoutCause(ctx, timeout, moq.ErrTimeout)
 	defer cancel()
 	for failures := 1; ; failures++ {
@@ -31,6 +37,22 @@ func list(ctx context.Context, t *moq.Track, around uint64, priority uint8) (rep
 			return nil, context.Cause(ctx)
 		}
 	}
+}
+
+// listKnown lists a live track from a number on that its source lacks. A source gives up its oldest groups first, so the next
+// that can be had is taken to be the next that the track knows of.
+func listKnown(ctx context.Context, t *moq.Track, from uint64) replay.Listing {
+	ctx, cancel := context.WithTimeout(ctx, declarationWait)
+	defer cancel()
+	_ = t.AwaitUnused(ctx, from) // the cursor looks for itself
+	next, _, _ := t.Largest()
+	if held := t.Sequences(from+1, next); len(held) > 0 {
+		next = held[0]
+	}
+	if unused, ok := t.Unused(from + 1); ok {
+		next = min(next, unused.First-1)
+	}
+	return replay.Listing{{First: from, Last: max(next, from+1) - 1, Presence: replay.Missing}}
 }
 
 // fetchListing makes one attempt to get an encoded listing.

@@ -47,6 +47,7 @@ type Standing struct {
 	Known   bool   // the publisher has announced the end
 	Drained bool   // all groups have been started
 	Reached bool   // the last group that the peer wants has been started, or a later one
+	Waiting bool   // a group waits for its stream
 	Open    bool   // group streams are still open
 	Streams uint64 // opened so far
 	Reason  string // the publisher's text for the end of the track, if Drained
@@ -59,7 +60,10 @@ type Delivery struct {
 	peer   Subscriber
 	sub    *moq.Subscription
 
-	replay   bool      // of a recording, so it yields to the others
+	accountant  Accountant // peer, if it is one
+	headersOnly bool       // as that says
+
+	replay   bool      // of a recording or the past, so it yields to the others
 	objects  bool      // it reads subgroups
 	reports  bool      // it is told of the groups of frames that it misses
 	rewinder *rewinder // serves it in place of the sender; usually nil
@@ -73,6 +77,7 @@ type Delivery struct {
 	resume    atomic.Pointer[chan largest]         // ResumeLive waits for the answer
 	notices   atomic.Int32                         // open streams that report a loss
 	left      atomic.Bool                          // the peer has ended the subscription
+	retired   atomic.Bool                          // see Retire
 	flattened atomic.Bool                          // see Flattens
 	timed     atomic.Bool                          // it has a timeout, see SetTimeout
 	donec     chan struct{}                        // closed when the sender is done with it
@@ -103,13 +108,26 @@ type Delivery struct {
 // Deliver starts a subscription of peer, which Run serves. Errors are those of
 // [moq.Broadcast.Subscribe]. paused: nothing is sent before Resume is called.
 func (d *Sender) Deliver(b *moq.Broadcast, key moq.TrackKey, opts moq.SubscribeOptions, peer Subscriber, paused bool) (*Delivery, error) {
+	return d.deliver(b, key, opts, peer, paused, b.IsReplay() && opts.Start.Kind == moq.StartAt)
+}
+
+// DeliverPast is Deliver for the groups from opts.Start.Group to opts.End of any track. They are fetched if need be, and sent in
+// order, as fast as the peer takes them. Nothing applies [moq.SubscribeOptions.Since], so an [Accountant] has to refuse what is withheld.
+func (d *Sender) DeliverPast(b *moq.Broadcast, key moq.TrackKey, opts moq.SubscribeOptions, peer Subscriber, paused bool) (*Delivery, error) {
+	return d.deliver(b, key, opts, peer, paused, true)
+}
+
+func (d *Sender) deliver(b *moq.Broadcast, key moq.TrackKey, opts moq.SubscribeOptions, peer Subscriber, paused, past bool) (*Delivery, error) {
 	v := &Delivery{
 		sender: d, peer: peer, opts: opts, priority: opts.Priority, urgency: groupUrgency,
-		lowest: math.MaxUint64, donec: make(chan struct{}), since: time.Now(), replay: b.IsReplay(), transcoded: isTranscodedMedia(b, key),
+		lowest: math.MaxUint64, donec: make(chan struct{}), since: time.Now(), replay: past || b.IsReplay(), transcoded: isTranscodedMedia(b, key),
 	}
 	v.paused.Store(paused)
+	if accountant, ok := peer.(Accountant); ok {
+		v.accountant, v.headersOnly = accountant, accountant.HeadersOnly()
+	}
 	v.objects, v.layers.top = opts.Objects, moq.DefaultTrackInfo.Priority
-	v.reports = !v.replay && reportsGroups(peer, opts.Objects)
+	v.reports = (!v.replay || v.accountant != nil) && reportsGroups(peer, opts.Objects)
 	opts.ReportGroups = v.reports
 	if d.Since != nil {
 		opts.Since = d.Since(key.Name)
@@ -121,7 +139,7 @@ func (d *Sender) Deliver(b *moq.Broadcast, key moq.TrackKey, opts moq.SubscribeO
 	if opts.Relayed && !v.replay {
 		v.flowKey = flowKey{b, key.Suffix}
 	}
-	if v.replay && opts.Start.Kind == moq.StartAt {
+	if past {
 		return d.rewind(v, b, key, opts)
 	}
 	// The track may call this before Subscribe returns.
@@ -278,10 +296,11 @@ func (v *Delivery) conclude() (over bool) {
 	}
 	reporting, declaring := v.reportMissed(), v.declareUnused()
 	at := Standing{
-		End: end, Known: known, Streams: v.streams,
+		End: end, Known: known, Streams: v.streams, Waiting: len(v.waiting) > 0,
 		Drained: complete && len(v.waiting) == 0, Open: len(v.open) > 0 || reporting || declaring,
 		Reached: v.started && v.opts.End.Set && v.newest >= v.opts.End.V && len(v.waiting) == 0 && !v.sub.Awaits(),
 	}
+	at.Reached = at.Reached || v.retired.Load() && !at.Waiting
 	if at.Drained {
 		at.Reason = v.Track().EndReason()
 	}

@@ -35,7 +35,8 @@ type groupSender struct {
 	piece    []byte     // a re-encoded chunk
 	frames   int        // counted so far
 	urgency  int8
-	nextID   uint64 // after the last frame that was started, if mixed
+	nextID   uint64    // after the last frame that was started, if mixed
+	stamp    moq.Limit // its timestamp
 	subgroup bool
 	priority uint8 // of a subgroup, from the publisher
 
@@ -159,25 +160,43 @@ func (g *groupSender) extend(run []byte, scratch *[]byte) {
 func (g *groupSender) next() (run []byte, last bool, err error) {
 	if !g.mixed {
 		run, state, err := g.r.Raw()
+		if state == moq.Done {
+			run = g.v.appendEnd(run, &g.r, g.stamp, false) // run has no room, so the cache stays as it is
+		}
 		return run, state == moq.Done, err
 	}
-	p, state, ok, err := g.r.Next()
-	if err != nil || !ok || p.Index > g.until {
-		return nil, state == moq.Done || p.Index > g.until, err
+	for len(run) == 0 && !last {
+		p, state, ok, err := g.r.Next()
+		cut := p.Index > g.until
+		if last = cut || state == moq.Done; err != nil || !ok && !last {
+			return nil, false, err
+		}
+		if ok && !cut {
+			run = g.encode(p)
+		}
+		if last {
+			run = g.v.appendEnd(run, &g.r, g.stamp, cut)
+		}
 	}
-	last = state == moq.Done
+	return run, last, nil
+}
+
+// encode returns a part as this peer gets it, which can be nothing.
+func (g *groupSender) encode(p moq.Part) []byte {
+	if g.v.headersOnly {
+		p.Payload = nil
+	}
 	if !p.Start {
-		return p.Payload, last, nil
+		return p.Payload
 	}
 	p.Skipped = p.ID() - g.nextID
 	if g.nextID == 0 && p.Object == nil {
 		p.UnusedBelow = g.v.unusedBelow(g.r.Sequence())
 	}
-	if g.piece = g.v.peer.AppendFrame(g.piece[:0], p, g.nextID == 0); len(g.piece) == 0 {
-		return g.next()
+	if g.piece = g.v.peer.AppendFrame(g.piece[:0], p, g.nextID == 0); len(g.piece) > 0 {
+		g.piece, g.nextID, g.stamp = append(g.piece, p.Payload...), p.ID()+1, moq.Limit{Set: true, V: p.Timestamp}
 	}
-	g.piece, g.nextID = append(g.piece, p.Payload...), p.ID()+1
-	return g.piece, last, nil
+	return g.piece
 }
 
 func (g *groupSender) count(bytes int) {

@@ -15,7 +15,7 @@ import (
 // maxRewound is how many groups a subscription from far back can have open. It opens another only while those wait for frames.
 const maxRewound = 4
 
-// rewinder serves a subscription that names its first group in a replay: oldest first, paced, and without expiry. Unlike the
+// rewinder serves a subscription that names its first group in a replay, or a stretch of the past: oldest first, and without expiry. Unlike the
 // sender it waits for the peer, so it has a goroutine of its own, and one for each open group. For the [Subscriber] that
 // goroutine takes the place of the sender's.
 type rewinder struct {
@@ -140,7 +140,7 @@ func (r *rewinder) step(ctx, whole context.Context) error {
 	if err := r.awaitTurn(ctx); err != nil {
 		return err
 	}
-	if v.opts.End.Set && r.position() > v.opts.End.V {
+	if v.retired.Load() || v.opts.End.Set && r.position() > v.opts.End.V {
 		return r.conclude(ctx, Standing{Reached: true})
 	}
 	if r.pending == nil {
@@ -155,6 +155,11 @@ func (r *rewinder) step(ctx, whole context.Context) error {
 	}
 	if err := r.settle(ctx, Standing{Open: true}); err != nil {
 		return err
+	}
+	if v.accountant != nil && !v.accountant.Takes(&r.pending.GroupReader) {
+		r.pending.Close()
+		r.pending = nil
+		return nil
 	}
 	g, f := newRewoundGroup(r, r.pending.Sequence()), r.pending
 	r.open, r.pending = append(r.open, g), nil
@@ -196,6 +201,9 @@ func (r *rewinder) awaitTurn(ctx context.Context) error {
 
 // fetch looks for the next group, and sets when it is due.
 func (r *rewinder) fetch(ctx context.Context) error {
+	if r.fetchSingle(ctx) {
+		return nil
+	}
 	last, ok, err := r.feed.Await(ctx, r.cursor.Position())
 	if err != nil {
 		return err
@@ -211,13 +219,48 @@ func (r *rewinder) fetch(ctx context.Context) error {
 	if end := r.v.opts.End; end.Set {
 		last = min(last, end.V)
 	}
-	if r.pending, err = r.cursor.Next(ctx, last); r.pending == nil {
+	from := r.cursor.Position()
+	r.pending, err = r.cursor.Next(ctx, last)
+	if r.tellPassed(from); r.pending == nil {
 		return err
 	}
-	if timestamp, ok := rewind.FirstTimestamp(r.pending); ok {
+	asFetch := r.v.accountant != nil && r.v.opts.End.Set // its protocol has no other way to fetch
+	if timestamp, ok := rewind.FirstTimestamp(r.pending); ok && !asFetch {
 		r.due = r.pacer.Next(time.Now(), timestamp, info)
 	}
 	return nil
+}
+
+// fetchSingle asks for the only group that is wanted without waiting for the feed, which a source may not have. It returns
+// false if the group cannot be had now.
+func (r *rewinder) fetchSingle(ctx context.Context) bool {
+	t, opts := r.feed.Track(), r.v.opts
+	if _, _, begun := t.Largest(); begun || r.v.accountant == nil || opts.End != (moq.Limit{Set: true, V: opts.Start.Group}) {
+		return false
+	}
+	if r.pending, _ = rewind.Open(ctx, t, opts.End.V, 0, opts.Priority); r.pending != nil {
+		r.cursor = rewind.Forward(t, opts.End.V+1, opts.Priority)
+	}
+	return r.pending != nil
+}
+
+// tellPassed tells the peer of the numbers that the cursor has just passed without finding a group.
+func (r *rewinder) tellPassed(from uint64) {
+	declarer, ok := r.v.peer.(Declarer)
+	if !ok || !r.v.named {
+		return
+	}
+	if first, last, missed := r.cursor.Missed(); missed {
+		if from < first {
+			declarer.Declare(moq.GroupRange{First: from, Last: first - 1})
+		}
+		if from = last + 1; r.v.accountant != nil {
+			r.v.accountant.Lost(moq.GroupRange{First: first, Last: last})
+		}
+	}
+	if below := r.position(); from < below {
+		declarer.Declare(moq.GroupRange{First: from, Last: below - 1})
+	}
 }
 
 // conclude tells the peer, after the open groups, that no more follow. If the subscription stays open, the peer may raise its

@@ -55,6 +55,10 @@ func (g *rewoundGroup) run(ctx context.Context, f *moq.Fetched) error {
 	for resent := 0; err == nil; resent++ {
 		err = g.send(ctx, f)
 		f.Close()
+		if accountant := g.r.v.accountant; err != nil && accountant != nil { // its peer asks again
+			accountant.Lost(moq.GroupRange{First: g.sequence, Last: g.sequence})
+			return nil
+		}
 		if err == nil || resent == maxResends || ctx.Err() != nil {
 			return err
 		}
@@ -101,7 +105,8 @@ func (g *rewoundGroup) send(ctx context.Context, f *moq.Fetched) error {
 // copy writes frames as they arrive.
 func (g *rewoundGroup) copy(ctx context.Context, w io.Writer, f *moq.Fetched) error {
 	v := g.r.v
-	b, first := v.peer.AppendHeader(nil, &f.GroupReader, g.until), true
+	b := v.peer.AppendHeader(nil, &f.GroupReader, g.until)
+	var last moq.Limit // timestamp
 	for {
 		p, state, ok, err := f.Next()
 		if err != nil {
@@ -111,13 +116,19 @@ func (g *rewoundGroup) copy(ctx context.Context, w io.Writer, f *moq.Fetched) er
 		if ok && !over {
 			if p.Start {
 				p.Object = nil // a replay has plain frames, whatever link they came over
-				b, first = v.peer.AppendFrame(b, p, first), false
+				b, last = v.peer.AppendFrame(b, p, !last.Set), moq.Limit{Set: true, V: p.Timestamp}
 				g.reached.Store(max(g.reached.Load(), p.Timestamp))
 				v.sender.counters.Load().Egress.Frames.Add(1)
 			}
-			if b = append(b, p.Payload...); len(b) < writeSize {
+			if !v.headersOnly {
+				b = append(b, p.Payload...)
+			}
+			if len(b) < writeSize {
 				continue
 			}
+		}
+		if over {
+			b = v.appendEnd(b, &f.GroupReader, last, ok)
 		}
 		if len(b) > 0 {
 			n, err := w.Write(b)
