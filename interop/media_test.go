@@ -31,7 +31,6 @@ func mediaCells(t *testing.T, r *testrelay.Relay) {
 		{"moqt", "moq-lite-04"},
 		{"moqt", "moq-lite-05"},
 		{"moqt", "moq-lite-06"},
-		{"moqt", "moq-lite-07-wip"},
 		{"https", "moq-lite-06"},
 		{"ws", "moq-lite-05"},
 		{"tcp", "moq-lite-06"},

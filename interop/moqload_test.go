@@ -29,7 +29,7 @@ func TestLoadGenerator(t *testing.T) {
 	r := testrelay.Start(t, testrelay.Config{})
 	run, wait := testproc.SideBySide(t, 4)
 	defer wait()
-	for _, v := range append(testrelay.LiteVersions(1, 6), "moq-lite-07-wip") {
+	for _, v := range testrelay.LiteVersions(1, 6) {
 		run("quic/"+v, func(t *testing.T) { loadCell(t, r.Offering(t, v), "moqt", v) })
 	}
 	for _, v := range testrelay.Drafts(14, 22) {

@@ -39,6 +39,7 @@ type moqNetVersion struct {
 
 var moqNetVersions = []moqNetVersion{
 	{name: "moq-lite-06", vague: true},
+	{name: "moq-lite-07", timed: true},
 	{name: "moq-transport-22", timed: true},
 }
 

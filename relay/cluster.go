@@ -8,6 +8,7 @@ import (
 	"fmt"
 	"log/slog"
 	"net"
+	"slices"
 	"time"
 
 	"github.com/moqmesh/moqmesh/cluster"
@@ -88,6 +89,9 @@ func (r *Relay) dialPeer(ctx context.Context, req cluster.Request) (cluster.Dial
 	offered, err := protocol.ParseVersions(c.Connect.Version)
 	if err != nil {
 		return cluster.Dialled{}, err
+	}
+	if len(c.Connect.Version) > 1 { // a peer would prefer moq-lite-07, which has no routes
+		offered.Lite = slices.DeleteFunc(offered.Lite, func(v lite.Version) bool { return v == lite.V07 })
 	}
 	metered := r.usage.Link(string(req.Peer))
 	d, err := cluster.DialClient(client.Config{

@@ -95,6 +95,15 @@ func (c *credential) Expires() time.Time {
 	return time.Time{}
 }
 
+// Patterns implements [renewal.Authority]. The service at auth.url can widen a lease at any time.
+func (c *credential) Patterns() (publish, subscribe []string) {
+	g := &c.session.Status().Grant
+	if g.Lease.Renews() {
+		return []string{token.Everything.String()}, []string{token.Everything.String()}
+	}
+	return g.Publish.Strings(), g.Subscribe.Strings()
+}
+
 // watch closes the session when its current grant expires or would no longer be given, until stop is called.
 func (c *credential) watch() (stop func()) {
 	c.mu.Lock()

@@ -63,7 +63,7 @@ func (n *node) logged(t *testing.T, lines ...string) {
 // Every version with GOAWAY hears it on every transport, once and
 // without a URI; when all have left the relay ends at once.
 func TestGoawayOnEveryVersion(t *testing.T) {
-	for _, v := range []lite.Version{lite.V04, lite.V05, lite.V06WIP, lite.V06, lite.V07WIP} {
+	for _, v := range []lite.Version{lite.V04, lite.V05, lite.V06WIP, lite.V06, lite.V07} {
 		t.Run(v.String(), func(t *testing.T) {
 			t.Parallel()
 			n := start(t, withVersions(v), withDrain(time.Minute))

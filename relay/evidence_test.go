@@ -135,7 +135,7 @@ type studio struct {
 func inStudio(t *testing.T, test func(t *testing.T, s *studio)) {
 	k, file := signer(t, "root")
 	synctest.Test(t, func(t *testing.T) {
-		s := &studio{bubble: inBubble(t, withKey(file), withVersions(lite.V06, lite.V07WIP)), key: k}
+		s := &studio{bubble: inBubble(t, withKey(file), withVersions(lite.V06, lite.V07)), key: k}
 		s.keepRoutes(t)
 		t.Cleanup(func() { s.collector.Close(cancelled(t)) })
 		s.dossier = collect(t, func(ctx context.Context, r evidence.BatchRequest) (evidence.Batch, error) {
@@ -370,8 +370,8 @@ func TestEvidenceOfTranscodedRenditions(t *testing.T) {
 			t.Fatal(err)
 		}
 		s.origin.Publish("cam/.transcode.hang", b)
-		ann, _ := s.connect(t, viewerTicket("ann"), lite.RoleSubscriber, speaking(lite.V07WIP))
-		bob, _ := s.connect(t, viewerTicket("bob"), lite.RoleSubscriber, speaking(lite.V07WIP))
+		ann, _ := s.connect(t, viewerTicket("ann"), lite.RoleSubscriber, speaking(lite.V07))
+		bob, _ := s.connect(t, viewerTicket("bob"), lite.RoleSubscriber, speaking(lite.V07))
 		arrivals := observe.WatchBroadcasts(ann.Origin, evidence.HLS)
 		watchLive(t, ann, "cam/.transcode.hang")
 		subscribe(t, bob.await(t, "cam/.transcode.hang"), "catalog.json")

@@ -10,6 +10,7 @@ import (
 	"github.com/moqmesh/moqmesh/moq/session"
 	"github.com/moqmesh/moqmesh/moq/transport"
 	"github.com/moqmesh/moqmesh/moq/wire/lite"
+	"github.com/moqmesh/moqmesh/moq/wire/lite07"
 	"github.com/moqmesh/moqmesh/relay/conf"
 )
 
@@ -66,10 +67,13 @@ func (p wirePeer) ask(t *testing.T, kind lite.BidiStream, request []byte) *bufio
 	return bufio.NewReader(s)
 }
 
-// discovered is the number of broadcasts that the relay tells of.
-func (p wirePeer) discovered(t *testing.T, request lite.AnnounceRequest) uint64 {
+// discovered is the number of broadcasts that the relay tells of. Only 07 can ask for hidden ones.
+func (p wirePeer) discovered(t *testing.T, prefix lite07.Prefix) (n uint64) {
 	t.Helper()
-	body, err := lite.ReadBody(p.ask(t, lite.StreamAnnounce, request.Append(nil, p.v)), p.v, nil)
+	if p.v >= lite.V07 {
+		return p.claims(t, prefix)
+	}
+	body, err := lite.ReadBody(p.ask(t, lite.StreamAnnounce, lite.AnnounceRequest{Prefix: prefix.Path}.Append(nil, p.v)), p.v, nil)
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -80,11 +84,41 @@ func (p wirePeer) discovered(t *testing.T, request lite.AnnounceRequest) uint64 
 	return ok.Active
 }
 
+func (p wirePeer) claims(t *testing.T, prefix lite07.Prefix) (n uint64) {
+	t.Helper()
+	ours, err := p.OpenUniStream()
+	if err == nil {
+		_, err = ours.Write(lite07.AnnounceRequest{Add: []lite07.Prefix{prefix}}.Append(lite07.StreamAnnounce.Append(nil, p.v)))
+	}
+	var r *bufio.Reader
+	for kind := byte(0); err == nil && lite.UniStream(kind) != lite07.StreamAnnounce; {
+		var theirs session.ReceiveStream
+		if theirs, err = p.AcceptUniStream(bounded(t)); err == nil {
+			r = bufio.NewReader(theirs)
+			kind, err = r.ReadByte()
+		}
+	}
+	for err == nil {
+		var m lite07.Message
+		switch m, err = lite07.ReadAnnounce(r); m.(type) {
+		case lite07.AnnounceStart:
+			n++
+		case lite07.PrefixSynced:
+			return n
+		}
+	}
+	t.Fatal(err)
+	return 0
+}
+
 // subscribes says whether the relay serves a track.
 func (p wirePeer) subscribes(t *testing.T, broadcast, track string) error {
 	t.Helper()
-	m := lite.Subscribe{Broadcast: broadcast, Track: track}
-	_, err := p.ask(t, lite.StreamSubscribe, m.Append(nil, p.v)).ReadByte()
+	request := lite.Subscribe{Broadcast: broadcast, Track: track}.Append(nil, p.v)
+	if p.v >= lite.V07 {
+		request = lite07.Subscribe{Broadcast: broadcast, Name: track, Ranges: []lite07.Range{{}}}.Append(nil)
+	}
+	_, err := p.ask(t, lite.StreamSubscribe, request).ReadByte()
 	return err
 }
 
@@ -93,14 +127,14 @@ func (p wirePeer) subscribes(t *testing.T, broadcast, track string) error {
 func TestHiddenNames(t *testing.T) {
 	for _, tt := range []struct {
 		v       lite.Version
-		request lite.AnnounceRequest
+		request lite07.Prefix
 		finds   uint64
 	}{
-		{lite.V07WIP, lite.AnnounceRequest{}, 1},
-		{lite.V07WIP, lite.AnnounceRequest{Hidden: true}, 2},
-		{lite.V07WIP, lite.AnnounceRequest{Prefix: ".hidden"}, 1}, // asked for by name
-		{lite.V06, lite.AnnounceRequest{}, 1},
-		{lite.V05, lite.AnnounceRequest{}, 1},
+		{lite.V07, lite07.Prefix{}, 1},
+		{lite.V07, lite07.Prefix{Hidden: true}, 2},
+		{lite.V07, lite07.Prefix{Path: ".hidden"}, 1}, // asked for by name
+		{lite.V06, lite07.Prefix{}, 1},
+		{lite.V05, lite07.Prefix{}, 1},
 	} {
 		n := start(t, withVersions(tt.v))
 		pub := dial(t, n.url("moqt", "/"), speaking(tt.v))

@@ -113,6 +113,9 @@ func New(cfg conf.Relay, opts Options) (*Relay, error) {
 	if err != nil {
 		return nil, fmt.Errorf("listen.version: %w", err)
 	}
+	if len(cfg.Listen.Version) == 0 {
+		offered = protocol.Accepted
+	}
 	r := &Relay{
 		log: opts.Log, level: opts.Level, versions: offered, ownAuth: opts.Authorize,
 		started: time.Now(), tally: auth.NewTally(), scopes: scopes{moved: make(chan struct{}, 1)},

@@ -13,6 +13,7 @@ import (
 	"github.com/moqmesh/moqmesh/moq"
 	"github.com/moqmesh/moqmesh/moq/client"
 	"github.com/moqmesh/moqmesh/moq/wire/lite"
+	"github.com/moqmesh/moqmesh/moq/wire/lite07"
 	"github.com/moqmesh/moqmesh/moq/wire/protocol"
 	"github.com/moqmesh/moqmesh/relay/conf"
 	"github.com/moqmesh/moqmesh/relay/sessionlog"
@@ -62,7 +63,7 @@ func TestRightToRewind(t *testing.T) {
 			}
 		}
 		for _, root := range []string{"", "cam/", "cam/.rewind/"} {
-			p, err := tryDial(t, edge.url("moqt", "/"+root+tt.query), speaking(lite.V07WIP, lite.V06))
+			p, err := tryDial(t, edge.url("moqt", "/"+root+tt.query), speaking(lite.V07, lite.V06))
 			if err == nil {
 				err = fetchGroup(t, p, strings.TrimPrefix(testreplay.Path, root))
 			}
@@ -129,7 +130,7 @@ func TestReplaysAreFoundInEveryVersion(t *testing.T) {
 	}
 	public, _ := archivedBehind(t, &testreplay.Recording{}, withPublic("**/.rewind/*"))
 	p := dialWire(t, public, "moqt", lite.V06)
-	if below, all := p.discovered(t, lite.AnnounceRequest{Prefix: "cam/.rewind"}), p.discovered(t, lite.AnnounceRequest{}); below != 1 || all != 0 {
+	if below, all := p.discovered(t, lite07.Prefix{Path: "cam/.rewind"}), p.discovered(t, lite07.Prefix{}); below != 1 || all != 0 {
 		t.Errorf("%d replays are listed below their prefix, and %d at the root", below, all)
 	}
 }

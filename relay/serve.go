@@ -83,7 +83,7 @@ func (r *Relay) handshake(ctx context.Context, a sessions.Arrival, log *slog.Log
 		ctx, cancel = context.WithTimeout(ctx, d)
 		defer cancel()
 	}
-	setup := lite.Setup{Hop: r.origin.ID(), Metrics: true, Objects: true}
+	setup := lite.Setup{Hop: r.origin.ID(), Metrics: true, Objects: true, Details: true}
 	if a.Request.Transport != "websocket" {
 		setup.Probe = lite.ProbeReport
 	}

@@ -29,7 +29,7 @@ import (
 )
 
 var (
-	allVersions   = []lite.Version{lite.V01, lite.V02, lite.V03, lite.V04, lite.V05, lite.V06WIP, lite.V06, lite.V07WIP}
+	allVersions   = []lite.Version{lite.V01, lite.V02, lite.V03, lite.V04, lite.V05, lite.V06WIP, lite.V06, lite.V07}
 	allTransports = []string{"moqt", "https", "ws", "tls", "tcp", "unix"}
 )
 

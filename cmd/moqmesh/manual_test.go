@@ -36,7 +36,7 @@ func TestManual(t *testing.T) {
 		"pub":                             "publish",
 		"fleet cor":                       "cordon",
 		"token generate --algorithm Ed":   "EdDSA",
-		"subscribe --protocol moq-lite-0": "moq-lite-07-wip",
+		"subscribe --protocol moq-lite-0": "moq-lite-07",
 		"bench soak --scheme m":           "moqt",
 		"check --ho":                      "--host",
 	} {

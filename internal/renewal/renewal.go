@@ -40,6 +40,8 @@ type Authority interface {
 	Present(ctx context.Context, p Presentation) (replaced bool, err error)
 	// Expires returns when the session will be closed unless it is renewed; zero = never, or unknown.
 	Expires() time.Time
+	// Patterns returns patterns of paths, as in a token, that cover at least what the session may publish and read.
+	Patterns() (publish, subscribe []string)
 }
 
 // Present sends a token to the relay, and returns the time until the session expires; 0 = never, or unknown. The error

@@ -249,7 +249,7 @@ func TestSoundBeforePicture(t *testing.T) {
 // TestStoppedViewer: a viewer that reads nothing does not delay others by a nanosecond.
 func TestStoppedViewer(t *testing.T) {
 	testtool.SlowWithRace(t)
-	for v := lite.V03; v <= lite.V07WIP; v++ {
+	for v := lite.V03; v <= lite.V07; v++ {
 		t.Run(v.String(), func(t *testing.T) {
 			testtool.SlowUnless(t, v == lite.V06)
 			run := func(stopped int) (worst time.Duration, lost uint64) {

@@ -50,7 +50,7 @@ import (
 type Config struct {
 	// Dial configures the connection. Its ALPNs are set from Versions.
 	Dial transport.DialConfig
-	// Versions are offered in this order. None = all finished versions.
+	// Versions are offered in this order. None = [protocol.Finished].
 	Versions protocol.Versions
 	// Origin has what we publish, and receives what the server announces.
 	Origin *moq.Origin
@@ -190,7 +190,7 @@ func dialWith(ctx context.Context, url, token string, cfg Config) (*Client, erro
 	c.Engine, err = session.Open(ctx, d.Conn, d.ALPN, cfg.Versions, session.Config{
 		Setup: lite.Setup{
 			Path: d.Path, Role: cfg.Role, Cost: cfg.Cost, Hop: cfg.Origin.ID(), Probe: lite.ProbeReport,
-			Metrics: cfg.Origin.IsRelay(), Objects: cfg.Origin.IsRelay(),
+			Metrics: cfg.Origin.IsRelay(), Objects: cfg.Origin.IsRelay(), Details: true,
 		},
 		Tracks: cfg.Origin.IsRelay(), Ranges: cfg.Origin.IsRelay(),
 		AssignedID: cfg.ServerID, LinkCost: cfg.LinkCost, Capacity: cfg.Capacity, Upstream: cfg.Upstream,

@@ -59,7 +59,7 @@ func dial(t *testing.T, url string, v lite.Version, role lite.Role) (*client.Cli
 // TestThroughRelay sends a few groups from one client to another.
 func TestThroughRelay(t *testing.T) {
 	testtool.Slow(t)
-	for _, v := range []lite.Version{lite.V01, lite.V02, lite.V03, lite.V04, lite.V05, lite.V06WIP, lite.V06, lite.V07WIP} {
+	for _, v := range []lite.Version{lite.V01, lite.V02, lite.V03, lite.V04, lite.V05, lite.V06WIP, lite.V06, lite.V07} {
 		for _, scheme := range []string{"moqt", "https"} {
 			t.Run(fmt.Sprintf("%s/%s", v, scheme), func(t *testing.T) {
 				t.Parallel()

@@ -143,7 +143,7 @@ func TestNoPublisher(t *testing.T) {
 // Everything is delivered.
 func TestShortLifeOverLossyLink(t *testing.T) {
 	testtool.SlowWithRace(t)
-	for v := lite.V01; v <= lite.V07WIP; v++ {
+	for v := lite.V01; v <= lite.V07; v++ {
 		t.Run(v.String(), func(t *testing.T) {
 			testtool.SlowUnless(t, v == lite.V06)
 			for seed := range uint64(10) {

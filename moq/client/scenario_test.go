@@ -81,7 +81,7 @@ func read(t *testing.T, b *moq.Broadcast, o moq.SubscribeOptions) *moq.Subscript
 
 // eachVersion runs a scenario on every version from the given one on.
 func eachVersion(t *testing.T, from lite.Version, run func(*testing.T, context.Context, *link, lite.Version)) {
-	for v := from; v <= lite.V07WIP; v++ {
+	for v := from; v <= lite.V07; v++ {
 		t.Run(v.String(), func(t *testing.T) {
 			t.Parallel()
 			ctx, cancel := context.WithTimeout(t.Context(), 20*time.Second)
@@ -164,6 +164,9 @@ func TestAbortedTrack(t *testing.T) {
 // TestDatagrams: datagrams arrive in order, intact, and with their sequence numbers.
 func TestDatagrams(t *testing.T) {
 	eachVersion(t, lite.V05, func(t *testing.T, ctx context.Context, l *link, v lite.Version) {
+		if v >= lite.V07 {
+			t.Skip("a track of groups has no datagrams; package moqlite tests those of 07")
+		}
 		w, err := l.b.Create("v", info)
 		if err != nil {
 			t.Fatal(err)

@@ -24,6 +24,7 @@ import (
 	"github.com/moqmesh/moqmesh/moq/session"
 	"github.com/moqmesh/moqmesh/moq/transport"
 	"github.com/moqmesh/moqmesh/moq/wire/lite"
+	"github.com/moqmesh/moqmesh/moq/wire/lite07"
 	"github.com/moqmesh/moqmesh/moq/wire/protocol"
 )
 
@@ -46,7 +47,7 @@ func eachLine(t *testing.T, from lite.Version, f func(t *testing.T, r *simRelay,
 		name string
 		line simlink.Line
 	}{{"clean", clean}, {"lossy", lossy}} {
-		for v := from; v <= lite.V07WIP; v++ {
+		for v := from; v <= lite.V07; v++ {
 			t.Run(fmt.Sprintf("%s/%s", l.name, v), func(t *testing.T) {
 				synctest.Test(t, func(t *testing.T) {
 					f(t, simulate(t, v, 1, session.Limits{}), l.line)
@@ -265,7 +266,12 @@ func (p wirePeer) subscribe(t *testing.T, id uint64) session.Stream {
 		t.Fatal(err)
 	}
 	m := lite.Subscribe{ID: id, Broadcast: name, Track: "v", Preferences: lite.Preferences{Priority: 1, MaxAge: info.MaxAge}}
-	if _, err := s.Write(m.Append(lite.StreamSubscribe.Append(nil, p.v), p.v)); err != nil {
+	b := m.Append(nil, p.v)
+	if p.v >= lite.V07 {
+		track := lite07.Track{Broadcast: name, Name: "v"}
+		b = lite07.Subscribe{ID: id, Track: track, Ranges: []lite07.Range{{Priority: 1, Start: lite07.Anchor{Kind: lite07.Live, MaxAge: info.MaxAge}}}}.Append(nil)
+	}
+	if _, err := s.Write(append(lite.StreamSubscribe.Append(nil, p.v), b...)); err != nil {
 		t.Fatal(err)
 	}
 	return s

@@ -90,7 +90,7 @@ type Connect struct {
 	Race            time.Duration   `key:"race" help:"how long to wait for one address of a host before trying the next as well; 0 = try all at once"`
 	ResolutionDelay time.Duration   `key:"resolution_delay" help:"how long to wait for IPv6 addresses before starting with IPv4"`
 	Timeout         time.Duration   `key:"timeout" help:"time limit for connecting, handshake included; 0 = none"`
-	Version         []Version       `key:"version" help:"protocol versions offered when dialling; empty = all finished ones"`
+	Version         []Version       `key:"version" help:"protocol versions offered when dialling, moq-lite-07 only if it is alone; empty = all other finished ones"`
 	Once            bool            `key:"once" inert:"connect.once has no effect: links between relays are always redialled" help:"no effect: links between relays are always redialled"`
 	TLS             ConnectTLS      `key:"tls" reload:"live"`
 	Backoff         Backoff         `key:"backoff" inert:"connect.backoff has no effect: links between relays are dialled again after 1 s to 10 s"`

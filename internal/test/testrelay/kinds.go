@@ -45,14 +45,13 @@ var Kinds = map[string]Kind{
 		Versions: LiteVersions(1, 6),
 		Newest:   22,
 		Drafts:   Drafts(14, 22),
-		OptIn:    []string{"moq-lite-06-wip", "moq-lite-07-wip"},
+		OptIn:    []string{"moq-lite-06-wip"},
 	},
 	"rust": {
 		Newest:   22,
 		Program:  func(t *testing.T) string { return testproc.Peer(t, "moq-relay") },
 		Config:   NewerConfig,
 		Versions: LiteVersions(1, 6),
-		OptIn:    []string{"moq-lite-07-wip"},
 	},
 	"rust-0.14.12": {
 		Program:  func(t *testing.T) string { return testproc.Peer(t, "moq-relay-0.14.12") },

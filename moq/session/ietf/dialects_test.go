@@ -23,8 +23,8 @@ type dialect struct {
 
 // dialects returns all that we support.
 func dialects() (list []dialect) {
-	for v := lite.V01; v <= lite.V07WIP; v++ {
-		list = append(list, dialect{v.String(), false, v.HasTrackInfo(), v.HasDatagrams()})
+	for v := lite.V01; v <= lite.V07; v++ {
+		list = append(list, dialect{v.String(), false, v.HasTrackInfo(), v.HasDatagrams() && v < lite.V07})
 	}
 	for v := moqt.Draft14; v <= moqt.Draft22; v++ {
 		list = append(list, dialect{v.ALPN(), true, v >= moqt.Draft17, true})
@@ -125,6 +125,10 @@ func expected(up, down dialect) string {
 	case passedOn && down.ietf, up.described && down.described:
 		info = trackInfo
 		when = func(at int) string { return fmt.Sprint(at) }
+	}
+	on07 := up.name == lite.V07.String() || down.name == lite.V07.String()
+	if on07 { // the track is not numbered by time
+		when = func(int) string { return "on arrival" }
 	}
 	s := fmt.Sprintf("%+v\n", info)
 	s += fmt.Sprintf("group 0: %s=a %s= %s=LONG, complete\n", when(5), when(45), when(85))

@@ -88,7 +88,7 @@ func TestLateSubscriptionEnds(t *testing.T) {
 // group, even if the relay has to request that by age.
 func TestJoinsAtTheNewestGroup(t *testing.T) {
 	eachDraft(t, func(t *testing.T, v moqt.Version) {
-		for _, up := range []string{lite.V04.ALPN(), lite.V05.ALPN(), lite.V06.ALPN(), lite.V07WIP.ALPN(), v.ALPN()} {
+		for _, up := range []string{lite.V04.ALPN(), lite.V05.ALPN(), lite.V06.ALPN(), lite.V07.ALPN(), v.ALPN()} {
 			joinsAtTheNewestGroup(t, up, v.ALPN())
 		}
 	})

@@ -11,6 +11,9 @@ import (
 	"github.com/moqmesh/moqmesh/moq/wire/lite"
 )
 
+// announceBatch is how many bytes of announcements are gathered for one write.
+const announceBatch = 16 << 10
+
 // announcer sends announcements below one prefix, on one announce stream.
 type announcer struct {
 	s *Session
@@ -18,9 +21,8 @@ type announcer struct {
 	w *peering.Updates
 
 	// 06-wip and later:
-	ids        map[string]uint64 // announce ids of active suffixes
-	next       uint64            // id of the next START
-	compressor *lite.AnnounceCompressor
+	ids  map[string]uint64 // announce ids of active suffixes
+	next uint64            // id of the next START
 }
 
 // serveAnnounce answers ANNOUNCE_REQUEST until the peer closes it.
@@ -42,12 +44,11 @@ func (s *Session) serveAnnounce(ctx context.Context, q *request) error {
 		q.reject(err)
 		return nil
 	}
-	r.Hidden = r.Hidden || m.Hidden
 	r.Metrics = s.v.HasAnnounceIDs() && s.peerSetup.Metrics // reader has waited for the setup
 	if r.Publications {
 		r.Allow = func(path string) bool { return s.allowed(namespaceOf(path)) && wire.PathFits(path) }
 	}
-	a := &announcer{s: s, q: q, ids: make(map[string]uint64), compressor: lite.NewAnnounceCompressor(s.v)}
+	a := &announcer{s: s, q: q, ids: make(map[string]uint64)}
 	a.w = s.peer.Updates(m.Prefix, r)
 	defer a.w.Close()
 	a.run(ctx)
@@ -60,7 +61,7 @@ func (a *announcer) run(ctx context.Context) {
 	b := a.preamble()
 	for {
 		for ev, ok := a.w.Next(); ok; ev, ok = a.w.Next() {
-			if b = a.append(b, ev); len(b) > 16<<10 {
+			if b = a.append(b, ev); len(b) > announceBatch {
 				break
 			}
 		}
@@ -125,10 +126,10 @@ func (a *announcer) appendTyped(b []byte, ev moq.Event) []byte {
 	switch ev.Change {
 	case moq.Updated:
 		b = metrics.Append(b, a.s.v)
-		return a.compressor.AppendUpdate(b, lite.AnnounceUpdate{ID: id, Hops: ev.Route.Hops, Cost: cost})
+		return lite.AnnounceUpdate{ID: id, Hops: ev.Route.Hops, Cost: cost}.Append(b, a.s.v)
 	case moq.Ended, moq.Replaced:
 		delete(a.ids, ev.Suffix)
-		b = a.compressor.AppendEnd(b, lite.AnnounceEnd{ID: id})
+		b = lite.AnnounceEnd{ID: id}.Append(b, a.s.v)
 	}
 	if ev.Change == moq.Ended {
 		return b
@@ -136,5 +137,5 @@ func (a *announcer) appendTyped(b []byte, ev moq.Event) []byte {
 	a.ids[ev.Suffix] = a.next
 	a.next++
 	b = metrics.Append(b, a.s.v)
-	return a.compressor.AppendStart(b, lite.AnnounceStart{Suffix: ev.Suffix, Hops: ev.Route.Hops, Cost: cost})
+	return lite.AnnounceStart{Suffix: ev.Suffix, Hops: ev.Route.Hops, Cost: cost}.Append(b, a.s.v)
 }

@@ -107,7 +107,7 @@ func TestPrices(t *testing.T) {
 
 // TestHopCap: a hop list of the maximum length is used but not passed on; a longer one is not used.
 func TestHopCap(t *testing.T) {
-	eachVersion(t, lite.V04, func(t *testing.T, v lite.Version) {
+	eachVersionTo06(t, lite.V04, func(t *testing.T, v lite.Version) {
 		relay := newSide(3)
 		p := relay.pricer(t, v)
 		viewer := newSide(2)
@@ -163,7 +163,7 @@ func TestServersSetup(t *testing.T) {
 
 // TestRoles: viewers are not asked for announcements, and requests of publishers are not answered.
 func TestRoles(t *testing.T) {
-	eachVersion(t, lite.V03, func(t *testing.T, v lite.Version) {
+	eachVersionTo06(t, lite.V03, func(t *testing.T, v lite.Version) {
 		relay := newSide(3)
 		relay.local(t, "v")
 		relay.access.NoPublish = true
@@ -250,7 +250,7 @@ func TestDeclinedAnnouncementsCount(t *testing.T) {
 
 // TRACK and SUBSCRIBE are sent together, on two streams. A GOAWAY between them must not end the subscription.
 func TestGoawayBeforeTheTrackInfo(t *testing.T) {
-	eachVersion(t, lite.V05, func(t *testing.T, v lite.Version) {
+	eachVersionTo06(t, lite.V05, func(t *testing.T, v lite.Version) {
 		relay := newSide(3)
 		b := moq.NewBroadcast(relay.origin.Cache(), nil)
 		if _, err := b.Create("v", moq.DefaultTrackInfo); err != nil {

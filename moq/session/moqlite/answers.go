@@ -77,7 +77,7 @@ func (c *pull) readAnswers() error {
 func (c *pull) countsStreams() bool {
 	c.mu.Lock()
 	defer c.mu.Unlock()
-	return c.s.v >= lite.V07WIP || c.exact
+	return c.exact
 }
 
 // answered handles an answer.
@@ -101,7 +101,7 @@ func (c *pull) answered(kind lite.SubscribeAnswer, body []byte) error {
 			return err
 		}
 		c.mu.Lock()
-		c.end, c.counted = m.Group, m.Streams
+		c.end = m.Group
 		c.mu.Unlock()
 		if err := c.w.SetEnd(m.Group); err != nil && c.s.v >= lite.V06 {
 			return fmt.Errorf("end at group %d, below one already seen: %w", m.Group, err)

@@ -34,7 +34,7 @@ func (s *side) local(t *testing.T, track string) *moq.TrackWriter {
 // TestSlowViewer: a viewer that does not read loses whole groups and gets the newest one when it
 // reads again. Others are not affected.
 func TestSlowViewer(t *testing.T) {
-	eachVersion(t, lite.V03, func(t *testing.T, v lite.Version) {
+	eachVersionTo06(t, lite.V03, func(t *testing.T, v lite.Version) {
 		relay := newSide(3)
 		relay.conf.Limits.OpenGroups = 8
 		w := relay.local(t, "v")
@@ -96,7 +96,7 @@ func TestSlowViewer(t *testing.T) {
 // packet loss. A viewer with a maximum age of 0 that has kept up still gets it completely, as some
 // viewers disconnect when a group is reset.
 func TestLateEndOfAGroup(t *testing.T) {
-	eachVersion(t, lite.V03, func(t *testing.T, v lite.Version) {
+	eachVersionTo06(t, lite.V03, func(t *testing.T, v lite.Version) {
 		relay := newSide(3)
 		w := relay.local(t, "v")
 		peer, _ := serveRaw(t, v, relay)
@@ -221,7 +221,7 @@ func urgencies(t *testing.T, frames, first, second int) {
 // TestDroppedQueue: data that was queued for a viewer and discarded, because it stopped those
 // groups, does not count as queued any more.
 func TestDroppedQueue(t *testing.T) {
-	eachVersion(t, lite.V03, func(t *testing.T, v lite.Version) {
+	eachVersionTo06(t, lite.V03, func(t *testing.T, v lite.Version) {
 		relay := newSide(3)
 		relay.conf.Limits.QueueBytes = 10_000
 		w := relay.local(t, "v")

@@ -222,7 +222,7 @@ func TestAcceptanceUpTo04(t *testing.T) {
 // TestGroupsBeforeTheRequest: a peer can guess the id of a subscription and send groups before it
 // has received the request.
 func TestGroupsBeforeTheRequest(t *testing.T) {
-	eachVersion(t, lite.V01, func(t *testing.T, v lite.Version) {
+	eachVersionTo06(t, lite.V01, func(t *testing.T, v lite.Version) {
 		relay := newSide(3)
 		peer := relay.announcer(t, v)
 		if !v.HasTrackInfo() {
@@ -302,7 +302,7 @@ func TestAnnounceRequestsAreBounded(t *testing.T) {
 
 // TestGroupAfterTheEnd: from 06 on that ends the track, in earlier versions only the stream.
 func TestGroupAfterTheEnd(t *testing.T) {
-	eachVersion(t, lite.V05, func(t *testing.T, v lite.Version) {
+	eachVersionTo06(t, lite.V05, func(t *testing.T, v lite.Version) {
 		relay := newSide(3)
 		peer := relay.announcer(t, v)
 		s := relay.subscribe(t, moq.SubscribeOptions{})
@@ -311,7 +311,7 @@ func TestGroupAfterTheEnd(t *testing.T) {
 		info.Close()
 		answers, _ := accept(t, peer)
 		answers.Write(lite.SubscribeStart{Group: 0}.Append(nil, v))
-		answers.Write(lite.SubscribeEnd{Group: 1, Streams: 1}.Append(nil, v))
+		answers.Write(lite.SubscribeEnd{Group: 1}.Append(nil, v))
 		synctest.Wait()
 		say(t, peer, lite.AppendGroupStream(nil, v, lite.GroupHeader{Sequence: 1}))
 		synctest.Wait()

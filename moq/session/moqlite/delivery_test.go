@@ -108,7 +108,7 @@ func TestCutGroupsAreReset(t *testing.T) {
 // TestLeavingStopsThePublisher: when the last viewer leaves, the publisher's subscribe stream and
 // all open groups are stopped.
 func TestLeavingStopsThePublisher(t *testing.T) {
-	eachVersion(t, lite.V03, func(t *testing.T, v lite.Version) {
+	eachVersionTo06(t, lite.V03, func(t *testing.T, v lite.Version) {
 		relay := newSide(3)
 		peer := relay.announcer(t, v)
 		s := relay.subscribe(t, moq.SubscribeOptions{})
@@ -315,7 +315,7 @@ func TestGoroutineBudget(t *testing.T) {
 
 // TestDatagramsKeepTheirNumbers: datagrams arrive in order and with their sequence numbers.
 func TestDatagramsKeepTheirNumbers(t *testing.T) {
-	eachVersion(t, lite.V05, func(t *testing.T, v lite.Version) {
+	eachVersionTo06(t, lite.V05, func(t *testing.T, v lite.Version) {
 		m := newMesh(t, v)
 		w := m.create(t)
 		s := m.viewer.subscribe(t, moq.SubscribeOptions{})

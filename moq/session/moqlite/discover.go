@@ -48,17 +48,22 @@ type discovery struct {
 	taken    int    // how many of them are in our origin
 	refused  uint64 // active ids that are not in byID, as they were refused
 	next     uint64 // id of the next START
-	expander *lite.AnnounceExpander
 	pace     peering.Pace
-	metrics  []byte // of the announcement that comes next
+	metrics  []byte          // of the announcement that comes next
+	identity *route.Identity // of the same, on 07
+}
+
+// newDiscovery adds the session to our origin.
+func (s *Session) newDiscovery() *discovery {
+	d := &discovery{s: s, bySuffix: make(map[string]*learnt), byID: make(map[uint64]*learnt)}
+	d.pace = peering.AnnouncePace(s.peer.Limits.Announcements, &s.peer.Admitted.Ingress.AnnouncesLate)
+	d.n = s.peer.Join(s.wireCost(), s.routesTracks)
+	return d
 }
 
 // discover requests all announcements and reads them until the stream ends.
 func (s *Session) discover(ctx context.Context) error {
-	d := &discovery{s: s, bySuffix: make(map[string]*learnt), byID: make(map[uint64]*learnt), expander: lite.NewAnnounceExpander(s.v)}
-	d.expander.Most = 2 * s.peer.Limits.Announcements
-	d.pace = peering.AnnouncePace(s.peer.Limits.Announcements, &s.peer.Admitted.Ingress.AnnouncesLate)
-	d.n = s.peer.Join(s.wireCost(), s.routesTracks)
+	d := s.newDiscovery()
 	defer func() { d.n.Leave(time.Now()) }()
 	stream, err := s.peer.Conn.OpenStream(ctx)
 	if err != nil {
@@ -66,7 +71,7 @@ func (s *Session) discover(ctx context.Context) error {
 	}
 	defer context.AfterFunc(ctx, func() { stream.Stop(core.StreamCancelled) })()
 	stream.SetPriority(peering.ControlUrgency)
-	ask := lite.AnnounceRequest{ExcludeHop: s.peer.Access.Origin.ID(), Hidden: true}
+	ask := lite.AnnounceRequest{ExcludeHop: s.peer.Access.Origin.ID()}
 	b := ask.Append(lite.StreamAnnounce.Append(nil, s.v), s.v)
 	if err := s.send(stream, core.ClassAnnounce, b); err != nil {
 		return fmt.Errorf("request announcements: %w", err)
@@ -80,9 +85,7 @@ func (s *Session) discover(ctx context.Context) error {
 	err = d.read(bufio.NewReaderSize(countReads{stream, s, core.ClassAnnounce}, 256))
 	stream.Reset(core.StreamCancelled)
 	if err == io.EOF { // the peer has nothing more to announce
-		for _, l := range d.bySuffix {
-			d.end(l)
-		}
+		d.endAll()
 	}
 	// A stream can learn of the end before its connection does, whose cause tells a lost publisher from one that has left.
 	if err == io.EOF || core.Ended(err) && peering.EndsSoon(ctx) || ctx.Err() != nil {
@@ -154,7 +157,7 @@ func (d *discovery) admit(l *learnt, granted bool) bool {
 
 func (d *discovery) newSource(namespace string) *upstream {
 	watchdog := ingress.NewWatchdog(d.n, d.s.peer.Path(namespace), d.s.peer.Limits.Request, d.s.peer.Silent)
-	return &upstream{s: d.s, path: namespace, watchdog: watchdog}
+	return &upstream{s: d.s, path: namespace, watchdog: watchdog, identity: wireIdentity(d.identity)}
 }
 
 func (d *discovery) end(l *learnt) {
@@ -169,6 +172,12 @@ func (d *discovery) end(l *learnt) {
 	delete(d.byID, l.id)
 }
 
+func (d *discovery) endAll() {
+	for _, l := range d.bySuffix {
+		d.end(l)
+	}
+}
+
 // use updates the route in our origin.
 func (d *discovery) use(l *learnt, hops []uint64, cost lite.Cost) {
 	if l.source == nil {
@@ -177,21 +186,21 @@ func (d *discovery) use(l *learnt, hops []uint64, cost lite.Cost) {
 	if d.pace.Await(d.s.peer.Conn.Context()) != nil {
 		return // the session has ended
 	}
-	if d.s.v >= lite.V05 { // the sender leaves itself out
+	if d.s.v >= lite.V05 && d.s.v < lite.V07 { // the sender leaves itself out
 		hops = append(slices.Clone(hops), d.hop)
 	}
 	r := d.s.peer.Route(route.Route{Hops: hops, Warm: cost.Warm, Cold: cost.Cold}, d.metrics)
 	if p, ok := route.ParsePublication(l.path); ok && l.suffix != "" && d.s.routesTracks() {
 		d.n.AnnouncePublication(time.Now(), p, l.source, r)
 	} else {
-		d.n.Announce(time.Now(), l.path, l.source, r)
+		d.n.AnnounceAs(time.Now(), l.path, l.source, r, d.identity)
 	}
 }
 
 // wireCost returns which costs announcements of this version carry.
 func (s *Session) wireCost() route.CostKind {
 	switch {
-	case s.v >= lite.V06:
+	case s.v == lite.V06:
 		return route.CostTwo
 	case s.v.HasCost():
 		return route.CostOne

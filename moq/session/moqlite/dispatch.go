@@ -2,7 +2,9 @@ package moqlite
 
 import (
 	"bufio"
+	"bytes"
 	"context"
+	"errors"
 	"fmt"
 	"io"
 	"sync/atomic"
@@ -14,6 +16,7 @@ import (
 	"github.com/moqmesh/moqmesh/moq/session/internal/peering"
 	"github.com/moqmesh/moqmesh/moq/wire"
 	"github.com/moqmesh/moqmesh/moq/wire/lite"
+	"github.com/moqmesh/moqmesh/moq/wire/lite07"
 )
 
 // acceptBidi answers the peer's requests, each on its own goroutine.
@@ -52,14 +55,18 @@ type request struct {
 }
 
 var requestClasses = map[lite.BidiStream]core.Class{
-	lite.StreamAnnounce:  core.ClassAnnounce,
-	lite.StreamSubscribe: core.ClassSubscribe,
-	lite.StreamFetch:     core.ClassFetch,
-	lite.StreamProbe:     core.ClassProbe,
-	lite.StreamGoaway:    core.ClassGoaway,
-	lite.StreamTrack:     core.ClassTrackInfo,
-	streamFetchRange:     core.ClassFetch,
-	streamToken:          core.ClassSession,
+	lite.StreamAnnounce:    core.ClassAnnounce,
+	lite.StreamSubscribe:   core.ClassSubscribe,
+	lite.StreamFetch:       core.ClassFetch,
+	lite.StreamProbe:       core.ClassProbe,
+	lite.StreamGoaway:      core.ClassGoaway,
+	lite.StreamTrack:       core.ClassTrackInfo,
+	streamFetchRange:       core.ClassFetch,
+	streamToken:            core.ClassSession,
+	streamListTracks:       core.ClassTrackInfo,
+	lite07.StreamTracks:    core.ClassTrackInfo,
+	lite07.StreamAuth:      core.ClassSession,
+	lite07.StreamDatagrams: core.ClassSubscribe,
 }
 
 // serveStream reads a request and answers it. It returns only violations that end the session.
@@ -103,10 +110,11 @@ func (s *Session) readRequest(q *request) (lite.BidiStream, error) {
 		kind = lite.StreamSubscribe
 		q.publisher, err = s.v.Encoding().ReadVarint(q.r)
 	}
-	renewal := kind == streamToken && s.peer.Config.Authority != nil && s.v.HasSetup()
-	ranged := kind == streamFetchRange && s.peer.Config.Ranges && s.v.HasSetup()
-	if err != nil || !kind.In(s.v) && !renewal && !ranged {
-		return kind, fmt.Errorf("stream type %d: %w", t, wire.ErrValue)
+	if err != nil {
+		return kind, fmt.Errorf("read stream type: %w", err)
+	}
+	if !s.serves(kind) {
+		return kind, fmt.Errorf("%w %d", errStreamType, t)
 	}
 	q.class = requestClasses[kind]
 	if kind == lite.StreamProbe {
@@ -118,10 +126,27 @@ func (s *Session) readRequest(q *request) (lite.BidiStream, error) {
 	return kind, nil
 }
 
+var errStreamType = errors.New("unknown stream type")
+
+// serves reports whether the peer may open a stream of a type.
+func (s *Session) serves(kind lite.BidiStream) bool {
+	switch kind {
+	case lite07.StreamAuth, lite07.StreamTracks, lite07.StreamDatagrams:
+		return s.v >= lite.V07
+	case streamToken:
+		return s.peer.Config.Authority != nil && s.v.HasSetup() && s.v < lite.V07
+	case streamFetchRange:
+		return s.peer.Config.Ranges && s.v.HasSetup()
+	case streamListTracks:
+		return s.peer.Config.Setup.Details && s.v.HasSetup()
+	}
+	return kind.In(s.v)
+}
+
 // continues reports whether more messages may follow the request: updates of a subscription,
 // targets of a probe.
 func continues(kind lite.BidiStream, v lite.Version) bool {
-	return kind == lite.StreamProbe || kind == lite.StreamSubscribe && v.HasSubscribeUpdate()
+	return kind == lite.StreamProbe || kind == lite07.StreamDatagrams || kind == lite.StreamSubscribe && v.HasSubscribeUpdate()
 }
 
 // errTrailing: data follows a request that must be alone on its stream.
@@ -132,19 +157,28 @@ func (s *Session) serveRequest(ctx context.Context, kind lite.BidiStream, q *req
 	case lite.StreamAnnounce:
 		return s.serveAnnounce(ctx, q)
 	case lite.StreamSubscribe:
+		if s.v >= lite.V07 {
+			return s.serveSubscribe07(ctx, q)
+		}
 		s.serveSubscribe(ctx, q)
 	case lite.StreamFetch:
 		s.serveFetch(ctx, q)
 	case lite.StreamProbe:
 		s.serveProbe(ctx, q)
 	case lite.StreamTrack:
-		s.serveTrack(ctx, q)
+		return s.serveTrack(ctx, q)
 	case lite.StreamGoaway:
 		return s.takeGoaway(q)
 	case streamFetchRange:
 		s.serveRange(ctx, q)
 	case streamToken:
 		s.serveToken(ctx, q)
+	case lite07.StreamAuth:
+		return s.serveAuth(ctx, q)
+	case lite07.StreamTracks, streamListTracks:
+		return s.serveList(ctx, q)
+	case lite07.StreamDatagrams:
+		return s.serveDatagrams(ctx, q)
 	}
 	return nil
 }
@@ -153,8 +187,20 @@ func (s *Session) serveRequest(ctx context.Context, kind lite.BidiStream, q *req
 func (s *Session) refuse(q *request, err error) {
 	s.peer.Counters().StreamsRefused.Add(1)
 	s.peer.Log.Debug("request refused", "err", err)
-	q.Reset(core.StreamCancelled)
-	q.Stop(core.StreamCancelled)
+	code := core.StreamCancelled
+	if errors.Is(err, errStreamType) {
+		code = s.unknownStreamCode()
+	}
+	q.Reset(code)
+	q.Stop(code)
+}
+
+// unknownStreamCode is the code for a stream whose type we do not know.
+func (s *Session) unknownStreamCode() core.StreamCode {
+	if s.v >= lite.V07 {
+		return errTooMany.Code
+	}
+	return core.StreamCancelled
 }
 
 // limit refuses a request that exceeds a limit.
@@ -250,11 +296,15 @@ func (s *Session) takeUni(stream core.ReceiveStream) error {
 		defer s.peer.HalfOpen.End()
 		stream.SetReadDeadline(time.Now().Add(s.peer.Limits.Request))
 		return s.takeSetup(bufio.NewReader(in))
+	case err == nil && kind == lite07.StreamAnnounce && s.v >= lite.V07:
+		s.peer.HalfOpen.End()
+		_ = stream.SetReadDeadline(time.Time{}) // if the stream is gone, the next read says so
+		return s.takeAnnounceStream(io.MultiReader(bytes.NewReader(bytes.Clone(in.Have)), stream))
 	}
 	s.peer.HalfOpen.End()
 	if !peering.IsPing(err) {
 		s.peer.Counters().StreamsRefused.Add(1)
 	}
-	stream.Stop(core.StreamCancelled)
+	stream.Stop(s.unknownStreamCode())
 	return nil
 }

@@ -73,7 +73,7 @@ func endedWithin(t *testing.T, v lite.Version, frame uint64, begun string, promi
 	group.Write(append(lite.AppendFrameHeader(b, v, 0, frame), begun...))
 	if v >= lite.V05 {
 		b = lite.SubscribeStart{}.Append(nil, v)
-		answers.Write(lite.SubscribeEnd{Group: promised, Streams: promised}.Append(b, v))
+		answers.Write(lite.SubscribeEnd{Group: promised}.Append(b, v))
 	}
 	answers.Close()
 	return peer, s, group
@@ -81,7 +81,7 @@ func endedWithin(t *testing.T, v lite.Version, frame uint64, begun string, promi
 
 // TestCutGroupIsNoCleanEnd: a track with a group that was cut off is not complete.
 func TestCutGroupIsNoCleanEnd(t *testing.T) {
-	eachVersion(t, lite.V01, func(t *testing.T, v lite.Version) {
+	eachVersionTo06(t, lite.V01, func(t *testing.T, v lite.Version) {
 		peer, s, _ := endedWithin(t, v, 5, "cut", 1)
 		synctest.Wait()
 		peer.Close(core.CodeNoError, "")
@@ -95,7 +95,7 @@ func TestCutGroupIsNoCleanEnd(t *testing.T) {
 // TestLongLastGroup: an open group is read to its end, however long after the end of the
 // subscription, and even if another group is missing.
 func TestLongLastGroup(t *testing.T) {
-	eachVersion(t, lite.V01, func(t *testing.T, v lite.Version) {
+	eachVersionTo06(t, lite.V01, func(t *testing.T, v lite.Version) {
 		_, s, group := endedWithin(t, v, 8, "slow", 2)
 		time.Sleep(time.Minute)
 		group.Write([]byte("tail"))

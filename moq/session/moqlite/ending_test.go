@@ -96,7 +96,7 @@ func TestFinishDelivers(t *testing.T) {
 // TestStalledReaderLeaves: data queued for a stalled viewer is freed when it leaves, and it can
 // subscribe again.
 func TestStalledReaderLeaves(t *testing.T) {
-	eachVersion(t, lite.V03, func(t *testing.T, v lite.Version) {
+	eachVersionTo06(t, lite.V03, func(t *testing.T, v lite.Version) {
 		relay := newSide(3)
 		w := relay.local(t, "v")
 		peer, _ := serveRaw(t, v, relay)

@@ -114,7 +114,9 @@ func (c *fakeConn) OpenUniStream() (core.SendStream, error) {
 func (c *fakeConn) newStream() *fakeStream {
 	c.mu.Lock()
 	defer c.mu.Unlock()
-	return &fakeStream{c: c, window: c.window, changed: make(chan struct{})}
+	s := &fakeStream{c: c, window: c.window, changed: make(chan struct{})}
+	s.ctx, s.cancel = context.WithCancel(c.ctx)
+	return s
 }
 
 func (c *fakeConn) AcceptStream(ctx context.Context) (s core.Stream, err error) {
@@ -193,12 +195,17 @@ type fakeStream struct {
 	stopped  *core.StreamCode
 	deadline time.Time
 	urgency  int8
+
+	ctx    context.Context // ends with writing
+	cancel context.CancelFunc
 }
 
 func (s *fakeStream) change(f func()) {
 	s.mu.Lock()
 	defer s.mu.Unlock()
-	f()
+	if f(); s.writable() != nil {
+		s.cancel()
+	}
 	close(s.changed)
 	s.changed = make(chan struct{})
 }
@@ -349,7 +356,6 @@ type fakeBidi struct {
 	receiver
 }
 
-// Context is not used by moq-lite.
-func (b *fakeBidi) Context() context.Context { return b.fakeStream.c.ctx }
+func (b *fakeBidi) Context() context.Context { return b.ctx }
 
 func (c *fakeConn) BoundStreams(bidi, uni int) { c.bounds.Store([2]int{bidi, uni}) }

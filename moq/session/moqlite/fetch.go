@@ -79,7 +79,10 @@ func (s *Session) copyFrames(ctx context.Context, w io.Writer, f *moq.Fetched, m
 		case err != nil:
 			return err
 		case !ok && state == moq.Done:
-			return nil
+			if b = s.appendGroupEnd(b[:0], &f.GroupReader); len(b) > 0 {
+				_, err = w.Write(b)
+			}
+			return err
 		case !ok:
 			if err := f.Wait(ctx); err != nil {
 				return err

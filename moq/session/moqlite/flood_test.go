@@ -14,7 +14,7 @@ import (
 // TestPricesFallWithoutEnd: a price that falls a thousand times a second is sent to a viewer only a
 // few times a second, and the last value is sent.
 func TestPricesFallWithoutEnd(t *testing.T) {
-	eachVersion(t, lite.V06WIP, func(t *testing.T, v lite.Version) {
+	eachVersionTo06(t, lite.V06WIP, func(t *testing.T, v lite.Version) {
 		relay := newSide(3)
 		p := relay.pricer(t, v)
 		p.say([]uint64{7}, lite.Cost{Warm: 60_000, Cold: 60_000})

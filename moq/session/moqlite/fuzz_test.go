@@ -10,6 +10,7 @@ import (
 	"github.com/moqmesh/moqmesh/moq/session/core"
 	"github.com/moqmesh/moqmesh/moq/session/internal/sessiontest"
 	"github.com/moqmesh/moqmesh/moq/wire/lite"
+	"github.com/moqmesh/moqmesh/moq/wire/lite07"
 )
 
 // FuzzPeer lets a peer do anything to a server that has something to serve: nothing
@@ -19,11 +20,12 @@ func FuzzPeer(f *testing.F) {
 		f.Add(seed)
 	}
 	f.Add(sessiontest.AppendAction([]byte{byte(lite.V05 - lite.V01)}, sessiontest.OpenBidi, 0, tokenRequest(sessiontest.NoRights)))
+	f.Add(script07())
 	f.Fuzz(func(t *testing.T, script []byte) {
 		if len(script) < 1 || len(script) > sessiontest.MaxScript {
 			return
 		}
-		v := lite.V01 + lite.Version(script[0])%(lite.V07WIP-lite.V01+1)
+		v := lite.V01 + lite.Version(script[0])%(lite.V07-lite.V01+1)
 		synctest.Test(t, func(t *testing.T) { attack(t, v, script[1:]) })
 	})
 }
@@ -57,11 +59,31 @@ func attack(t *testing.T, v lite.Version, script []byte) {
 	p.Play(t, script, server.origin, w, r.ended)
 }
 
+// script07 is a client on moq-lite-07 that makes a request of each kind, and publishes.
+func script07() []byte {
+	b := []byte{byte(lite.V07 - lite.V01)}
+	announcements := encode(lite07.StreamAnnounce.Append(nil, lite.V07),
+		lite07.AnnounceRequest{Add: []lite07.Prefix{{}}}, lite07.AnnounceOK{}, lite07.AnnounceStart{Suffix: "a/b", Identity: lite07.Identity{Text: "i"}},
+		lite07.AnnounceStart{Base: 1, Keep: 1, Suffix: "c", Identity: lite07.Identity{Text: "i"}}, lite07.AnnounceUpdate{}, lite07.AnnounceEnd{})
+	b = sessiontest.AppendAction(b, sessiontest.OpenUni, 0, announcements)
+	update := lite07.SubscribeUpdate{Remove: []uint64{0}, Add: []lite07.Range{between(atTime(0), atTime(9))}, Retune: []lite07.Retune{{Range: 1}}}
+	for _, request := range [][]byte{
+		request07(lite.StreamSubscribe, lite07.Subscribe{Track: cameraTrack, Ranges: []lite07.Range{{}, live(0)}}, update),
+		request07(lite.StreamTrack, cameraTrack),
+		request07(lite07.StreamTracks, lite07.Tracks{Target: cameraTrack.Target}),
+		request07(lite07.StreamDatagrams, lite07.Datagrams{ID: 1, Track: cameraTrack}),
+		request07(lite07.StreamAuth, lite07.Auth{Token: sessiontest.Longer}),
+	} {
+		b = sessiontest.AppendAction(b, sessiontest.OpenBidi, 0, request)
+	}
+	return b
+}
+
 // fuzzSeeds returns the scripts of the recorded clients.
 func fuzzSeeds(f *testing.F) (seeds [][]byte) {
 	all := golden.JSON[[]recording](f, "testdata/lite-sessions.json")
 	for _, r := range all {
-		for v := lite.V01; v <= lite.V07WIP; v++ {
+		for v := lite.V01; v <= lite.V06; v++ {
 			if strings.HasSuffix(r.Version, v.String()) {
 				seeds = append(seeds, r.script(f, v))
 			}

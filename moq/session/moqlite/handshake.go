@@ -5,12 +5,14 @@ import (
 	"context"
 	"errors"
 	"fmt"
+	"io"
 	"os"
 
 	"github.com/moqmesh/moqmesh/moq/session/core"
 	"github.com/moqmesh/moqmesh/moq/session/internal/peering"
 	"github.com/moqmesh/moqmesh/moq/wire"
 	"github.com/moqmesh/moqmesh/moq/wire/lite"
+	"github.com/moqmesh/moqmesh/moq/wire/lite07"
 )
 
 // Handshake sends our SETUP and, on the server, waits for the client's. The caller limits the time
@@ -20,7 +22,12 @@ func Handshake(ctx context.Context, conn core.Conn, cfg core.Config) (*Session, 
 		v: cfg.Version, setupc: make(chan struct{}),
 		subscribed: make(map[uint64]*pull), served: make(map[uint64]struct{}),
 	}
+	if s.v >= lite.V07 { // it is for clients, and has none of our extensions for links
+		cfg.Setup.Metrics, cfg.Setup.Objects, cfg.Setup.Details, cfg.Tracks, cfg.Ranges = false, false, false, false, false
+		s.announceStream, s.awaited = make(chan io.Reader, 1), make(map[uint64]*awaitedGroup)
+	}
 	s.peer.Init(conn, conn, cfg)
+	s.peer.WideHops = s.v >= lite.V07
 	if err := s.peer.Establish(ctx, s.handshake); err != nil {
 		return nil, err
 	}
@@ -63,7 +70,7 @@ func (s *Session) sendSetup() error {
 	if err != nil {
 		return err
 	}
-	extensions := setupExtensions{renews: s.peer.Config.Authority != nil, requiredPath: s.peer.Config.RequiredPath}
+	extensions := setupExtensions{renews: s.peer.Config.Authority != nil && s.v < lite.V07, requiredPath: s.peer.Config.RequiredPath}
 	extensions.tracks, extensions.ranges = s.peer.Config.Tracks, s.peer.Config.Ranges
 	extensions.skips, extensions.dates = s.peer.Config.Setup.Objects, s.peer.Config.Setup.Objects
 	setup := extensions.addTo(s.peer.Config.Setup.Append(nil, s.v), s.v)
@@ -81,7 +88,7 @@ func (s *Session) sendSetup() error {
 // STOP_SENDING already, as moq-net does. quic-go's Close then fails, although nothing is wrong.
 func closeAfterMessage(stream core.SendStream) { _ = stream.Close() }
 
-// awaitSetup waits for the client's SETUP. It stops other unidirectional streams until then.
+// awaitSetup waits for the client's SETUP. It stops group streams until then.
 func (s *Session) awaitSetup(ctx context.Context) error {
 	for {
 		stream, err := s.peer.Conn.AcceptUniStream(ctx)
@@ -98,6 +105,9 @@ func (s *Session) awaitSetup(ctx context.Context) error {
 func (s *Session) readSetup(stream core.ReceiveStream) (got bool, err error) {
 	r := bufio.NewReaderSize(stream, 512)
 	t, err := s.v.Encoding().ReadVarint(r)
+	if err == nil && lite.UniStream(t) == lite07.StreamAnnounce && s.v >= lite.V07 {
+		return false, s.takeAnnounceStream(r)
+	}
 	if err != nil || lite.UniStream(t) != lite.StreamSetup {
 		stream.Stop(core.StreamCancelled)
 		s.peer.Counters().StreamsRefused.Add(1)
@@ -121,8 +131,8 @@ func (s *Session) takeSetup(r *bufio.Reader) error {
 	if err != nil {
 		return peering.Violated("%w", err)
 	}
-	if !s.peer.Config.Server && (setup.Path != "" || setup.Role != lite.RoleBoth) {
-		return peering.Violated("setup of a server names a path or role")
+	if !s.peer.Config.Server && (setup.Path != "" || setup.Role != lite.RoleBoth || setup.Token != "") {
+		return peering.Violated("setup of a server names a path, role or token")
 	}
 	if !s.setPeer(setup, extensionsOf(body, s.v)) {
 		return peering.Violated("second setup")

@@ -31,6 +31,9 @@ func (s *Session) newIngest(stream core.ReceiveStream) *ingest {
 // group reads a group stream to its end.
 func (in *ingest) group() {
 	h, err := ingress.Header(&in.Reader, lite.ParseGroupHeader, in.s.v)
+	if err == nil && in.s.v >= lite.V07 && in.lend(h) {
+		return
+	}
 	sub := in.begin(h.Subscribe, h.Sequence, err)
 	if sub == nil {
 		return
@@ -63,12 +66,18 @@ func (in *ingest) begin(subscribe, group uint64, err error) *pull {
 
 // copyGroup copies the frames into the track. cut: the group broke off because the session ended.
 func (in *ingest) copyGroup(sub *pull, h lite.GroupHeader) (cut bool, err error) {
+	if sub.on07 != nil {
+		return in.copyGroup07(sub, h)
+	}
 	w, err := sub.group(h)
 	if err != nil {
 		return false, err
 	}
-	in.s.peer.Counters().Ingress.Groups.Add(1)
-	if err = in.frames(w, in.s.v); err != nil {
+	end, err := in.frames(in.s.newParser(w))
+	if end.Set {
+		sub.noteDeclared(true)
+	}
+	if err != nil {
 		err = sub.opening.resume(w, err)
 	}
 	if err == nil {
@@ -91,28 +100,33 @@ func (in *ingest) first() error {
 	}
 }
 
-// frames copies frames into w until the stream ends, then closes the group.
-func (in *ingest) frames(w *moq.GroupWriter, v lite.Version) error {
-	f := frameParser{w: w, v: v}
+// frames copies frames into the parser's group until the stream ends, then closes the group. It returns the group's end, if the
+// stream has stated that.
+func (in *ingest) frames(f frameParser) (end moq.Limit, err error) {
 	var flusher ingress.Flusher
 	defer flusher.Stop()
 	for {
 		used, err := f.parse(in.Have)
-		in.Have = in.Have[used:]
+		if in.Have = in.Have[used:]; err == nil && f.inflates() {
+			err = f.inflate(&in.Reader)
+		}
 		in.s.peer.Received(in.broadcast, f.bytes)
 		in.s.peer.Counters().Ingress.Frames.Add(uint64(f.frames))
 		f.bytes, f.frames = 0, 0
 		if err != nil {
-			return err
+			return end, err
+		}
+		if f.inflater != nil && used > 0 && len(in.Have) > 0 { // the parser stops at each compressed frame
+			continue
 		}
 		if in.EOF {
-			return in.end(&f)
+			return f.end, in.end(&f)
 		}
 		if used > 0 {
-			flusher.Flush(w)
+			flusher.Flush(f.w)
 		}
 		if err := in.More(); err != nil && !in.EOF {
-			return err
+			return end, err
 		}
 		in.watchdog.Heard()
 	}
@@ -121,6 +135,9 @@ func (in *ingest) frames(w *moq.GroupWriter, v lite.Version) error {
 func (in *ingest) end(f *frameParser) error {
 	if len(in.Have) > 0 || f.left > 0 {
 		return moq.ErrWrongSize
+	}
+	if f.end.Set {
+		return f.w.CloseAt(f.end.V)
 	}
 	return f.w.Close()
 }
@@ -133,7 +150,23 @@ type frameParser struct {
 	prev   uint64 // timestamp of the previous frame
 	bytes  int
 	frames int
+
+	mayEnd bool      // on 05 and 06: the peer can state the group's end
+	end    moq.Limit // what it has stated
+
+	// On 07:
+	timed    bool
+	atStart  bool      // the next frame is the first of its group
+	inflater *inflater // nil unless the track is compressed
 }
+
+// newParser returns the parser for a group of the versions before 07.
+func (s *Session) newParser(w *moq.GroupWriter) frameParser {
+	return frameParser{w: w, v: s.v, mayEnd: s.peer.Config.Setup.Details}
+}
+
+// inflates reports whether a compressed payload is next, which parse leaves to inflate.
+func (f *frameParser) inflates() bool { return f.inflater != nil && f.inflater.due }
 
 // parse uses as much of b as it can, and returns how much that is.
 func (f *frameParser) parse(b []byte) (used int, err error) {
@@ -143,7 +176,9 @@ func (f *frameParser) parse(b []byte) (used int, err error) {
 			if err != nil || n == 0 {
 				return used, err
 			}
-			used += n
+			if used += n; f.inflates() {
+				break
+			}
 		}
 		take := min(f.left, uint64(len(b)-used))
 		if take == 0 {
@@ -160,8 +195,18 @@ func (f *frameParser) parse(b []byte) (used int, err error) {
 }
 
 func (f *frameParser) begin(b []byte) (n int, err error) {
+	if f.end.Set {
+		return 0, fmt.Errorf("data after the end of a group: %w", moq.ErrMalformed)
+	}
+	if f.v >= lite.V07 {
+		return f.begin07(b)
+	}
 	delta, size, n, err := lite.ParseFrameHeader(b, f.v)
 	if err != nil {
+		if end, n := lite.ParseGroupEnd(b); n > 0 && f.mayEnd {
+			f.end = moq.Limit{Set: true, V: end}
+			return n, nil
+		}
 		if errors.Is(err, wire.ErrTooLarge) {
 			err = moq.ErrFrameTooLarge
 		}

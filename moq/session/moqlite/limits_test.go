@@ -90,7 +90,7 @@ func TestBandwidthLimit(t *testing.T) {
 // TestQueueLimit: the data queued in the transport for a peer that does not read is limited. When
 // the peer reads again, it gets no more old data than that.
 func TestQueueLimit(t *testing.T) {
-	eachVersion(t, lite.V03, func(t *testing.T, v lite.Version) {
+	eachVersionTo06(t, lite.V03, func(t *testing.T, v lite.Version) {
 		relay := newSide(3)
 		relay.conf.Limits.QueueBytes = 100_000
 		relay.conf.Limits.OpenGroups = 1000

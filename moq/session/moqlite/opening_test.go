@@ -233,7 +233,7 @@ func TestGroupWaitsForTheDeclarationThatItHasOvertaken(t *testing.T) {
 
 // A peer that does not know the answer would end the track.
 func TestSkipsAreReportedOnlyOnRequest(t *testing.T) {
-	eachVersion(t, lite.V05, func(t *testing.T, v lite.Version) {
+	eachVersionTo06(t, lite.V05, func(t *testing.T, v lite.Version) {
 		for _, asks := range []bool{false, true} {
 			publisher, relay := newSide(1), newSide(3)
 			relay.conf.Setup.Objects = asks

@@ -20,7 +20,7 @@ import (
 // TestEarlyViewerGetsAll: groups can overtake each other on the way to a relay. A viewer that
 // subscribed before the first group gets all of them, through another relay as well.
 func TestEarlyViewerGetsAll(t *testing.T) {
-	eachVersion(t, lite.V01, func(t *testing.T, v lite.Version) {
+	eachVersionTo06(t, lite.V01, func(t *testing.T, v lite.Version) {
 		near, far, viewer := newSide(3), newSide(4), newSide(2)
 		publisher := near.announcer(t, v)
 		join(t, v, near, far)
@@ -38,7 +38,7 @@ func TestEarlyViewerGetsAll(t *testing.T) {
 // TestOvertakenOnTheWay: a relay that requests only the newest group, until it knows where a track
 // starts, loses none of the groups that arrive at the next relay in another order.
 func TestOvertakenOnTheWay(t *testing.T) {
-	eachVersion(t, lite.V05, func(t *testing.T, v lite.Version) {
+	eachVersionTo06(t, lite.V05, func(t *testing.T, v lite.Version) {
 		near, far, viewer := newSide(3), newSide(4), newSide(2)
 		publisher := near.announcer(t, v)
 		join(t, lite.V06, near, far)
@@ -56,7 +56,7 @@ func TestOvertakenOnTheWay(t *testing.T) {
 
 // TestStartNamesTheLowest: some viewers drop groups below the start that was announced to them.
 func TestStartNamesTheLowest(t *testing.T) {
-	eachVersion(t, lite.V05, func(t *testing.T, v lite.Version) {
+	eachVersionTo06(t, lite.V05, func(t *testing.T, v lite.Version) {
 		relay := newSide(3)
 		publisher := relay.announcer(t, v)
 		viewer, _ := serveRaw(t, v, relay)
@@ -82,7 +82,7 @@ func TestStartNamesTheLowest(t *testing.T) {
 		answers, _ := accept(t, publisher)
 		send(t, publisher, v, []uint64{5})
 		synctest.Wait()
-		answers.Write(lite.SubscribeEnd{Group: 6, Streams: 3}.Append(lite.SubscribeStart{Group: 3}.Append(nil, v), v))
+		answers.Write(lite.SubscribeEnd{Group: 6}.Append(lite.SubscribeStart{Group: 3}.Append(nil, v), v))
 		started(first, 3)
 		send(t, publisher, v, []uint64{4, 3})
 		started(subscribe(1, lite.Preferences{GroupStart: lite.Some(4)}), 4)
@@ -117,7 +117,7 @@ func TestStartIsAwaited(t *testing.T) {
 // TestStartComesBeforeTheEnd: a relay that learns the end of a track before it has a group does not
 // announce the end before the start, which may be below the first group to arrive.
 func TestStartComesBeforeTheEnd(t *testing.T) {
-	eachVersion(t, lite.V05, func(t *testing.T, v lite.Version) {
+	eachVersionTo06(t, lite.V05, func(t *testing.T, v lite.Version) {
 		relay := newSide(3)
 		publisher := relay.announcer(t, v)
 		viewer, _ := serveRaw(t, v, relay)
@@ -125,12 +125,12 @@ func TestStartComesBeforeTheEnd(t *testing.T) {
 		synctest.Wait()
 		answerTrack(t, publisher, v)
 		answers, _ := accept(t, publisher)
-		answers.Write(lite.SubscribeEnd{Group: 2, Streams: 2}.Append(lite.SubscribeStart{}.Append(nil, v), v))
+		answers.Write(lite.SubscribeEnd{Group: 2}.Append(lite.SubscribeStart{}.Append(nil, v), v))
 		synctest.Wait()
 		send(t, publisher, v, []uint64{1, 0})
 		answers.Close()
 		synctest.Wait()
-		want := lite.SubscribeEnd{Group: 2, Streams: 2}.Append(lite.SubscribeStart{}.Append(nil, v), v)
+		want := lite.SubscribeEnd{Group: 2}.Append(lite.SubscribeStart{}.Append(nil, v), v)
 		if b, err := io.ReadAll(s); err != nil || !bytes.Equal(b, want) {
 			t.Errorf("answers %x, %v, want %x", b, err, want)
 		}
@@ -167,7 +167,7 @@ func TestLateLastGroup(t *testing.T) {
 // TestManyGroupsBeginAtOnce: a viewer that keeps up loses no group, even if more are in flight to
 // the relay than it may have open.
 func TestManyGroupsBeginAtOnce(t *testing.T) {
-	eachVersion(t, lite.V03, func(t *testing.T, v lite.Version) {
+	eachVersionTo06(t, lite.V03, func(t *testing.T, v lite.Version) {
 		relay, viewer := newSide(3), newSide(2)
 		relay.conf.Limits.OpenGroups = 8
 		publisher := relay.announcer(t, v)

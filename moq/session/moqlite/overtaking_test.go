@@ -27,7 +27,7 @@ func TestOvertakenGroupsArrive(t *testing.T) {
 		{"all come after", nil, []uint64{1, 2, 0}},
 	} {
 		t.Run(tt.name, func(t *testing.T) {
-			eachVersion(t, lite.V05, func(t *testing.T, v lite.Version) {
+			eachVersionTo06(t, lite.V05, func(t *testing.T, v lite.Version) {
 				relay := newSide(3)
 				peer := relay.announcer(t, v)
 				s := relay.subscribe(t, moq.SubscribeOptions{MaxAge: 5 * time.Second, Start: moq.Start{Kind: moq.StartAt}})
@@ -37,7 +37,7 @@ func TestOvertakenGroupsArrive(t *testing.T) {
 				answers, _ := accept(t, peer)
 				answers.Write(lite.SubscribeStart{Group: 1}.Append(nil, v))
 				send(t, peer, v, tt.before)
-				answers.Write(lite.SubscribeEnd{Group: 3, Streams: 3}.Append(nil, v))
+				answers.Write(lite.SubscribeEnd{Group: 3}.Append(nil, v))
 				answers.Close()
 				synctest.Wait()
 				time.Sleep(20 * time.Millisecond) // possible delay between streams
@@ -57,7 +57,7 @@ func TestOvertakenGroupsArrive(t *testing.T) {
 // TestDatagramsAreNoStreams: if the end has the number of group streams, a datagram does not count
 // as one of them.
 func TestDatagramsAreNoStreams(t *testing.T) {
-	eachVersion(t, lite.V05, func(t *testing.T, v lite.Version) {
+	eachVersionTo06(t, lite.V05, func(t *testing.T, v lite.Version) {
 		relay := newSide(3)
 		peer := relay.announcer(t, v)
 		s := relay.subscribe(t, moq.SubscribeOptions{MaxAge: 5 * time.Second, Start: moq.Start{Kind: moq.StartAt}})
@@ -68,7 +68,7 @@ func TestDatagramsAreNoStreams(t *testing.T) {
 		answers.Write(lite.SubscribeStart{}.Append(nil, v))
 		send(t, peer, v, []uint64{0})
 		peer.SendDatagram(lite.Datagram{Sequence: 1}.Append(nil, v))
-		answers.Write(lite.SubscribeEnd{Group: 3, Streams: 2}.Append(nil, v))
+		answers.Write(lite.SubscribeEnd{Group: 3}.Append(nil, v))
 		answers.Close()
 		synctest.Wait()
 		send(t, peer, v, []uint64{2})
@@ -93,7 +93,7 @@ func send(t *testing.T, peer *fakeConn, v lite.Version, sequences []uint64) {
 // TestInfoAfterWithdrawal: SUBSCRIBE can overtake TRACK. If the broadcast is withdrawn between the
 // two, the subscription continues, so its track still has to be described.
 func TestInfoAfterWithdrawal(t *testing.T) {
-	eachVersion(t, lite.V05, func(t *testing.T, v lite.Version) {
+	eachVersionTo06(t, lite.V05, func(t *testing.T, v lite.Version) {
 		publisher := newSide(1)
 		b := moq.NewBroadcast(publisher.origin.Cache(), nil)
 		announced := publisher.origin.Publish(camera, b)
@@ -119,7 +119,7 @@ func TestInfoAfterWithdrawal(t *testing.T) {
 func TestReplacedBeforeInfo(t *testing.T) {
 	for name, delivered := range map[string][]uint64{"nothing delivered": nil, "a group delivered": {5}} {
 		t.Run(name, func(t *testing.T) {
-			eachVersion(t, lite.V05, func(t *testing.T, v lite.Version) {
+			eachVersionTo06(t, lite.V05, func(t *testing.T, v lite.Version) {
 				viewer := newSide(3)
 				peer := viewer.announcer(t, v)
 				s := viewer.subscribe(t, moq.SubscribeOptions{MaxAge: 5 * time.Second})
@@ -145,7 +145,7 @@ func TestReplacedBeforeInfo(t *testing.T) {
 
 // TestSkippedCatalogVersion: a track without a maximum age ends soon after its last group, even if an earlier one never came.
 func TestSkippedCatalogVersion(t *testing.T) {
-	eachVersion(t, lite.V05, func(t *testing.T, v lite.Version) {
+	eachVersionTo06(t, lite.V05, func(t *testing.T, v lite.Version) {
 		relay := newSide(3)
 		peer := relay.announcer(t, v)
 		s := relay.subscribe(t, moq.SubscribeOptions{})
@@ -153,7 +153,7 @@ func TestSkippedCatalogVersion(t *testing.T) {
 		_, _ = info.Write(lite.TrackInfo{Timescale: 1000}.Append(nil, v))
 		_ = info.Close()
 		answers, _ := accept(t, peer)
-		_, _ = answers.Write(lite.SubscribeEnd{Group: 3, Streams: 2}.Append(lite.SubscribeStart{}.Append(nil, v), v))
+		_, _ = answers.Write(lite.SubscribeEnd{Group: 3}.Append(lite.SubscribeStart{}.Append(nil, v), v))
 		for _, group := range []uint64{0, 2} {
 			say(t, peer, append(lite.AppendFrameHeader(lite.AppendGroupStream(nil, v, lite.GroupHeader{Sequence: group}), v, 0, 2), "{}"...))
 		}

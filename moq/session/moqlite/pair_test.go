@@ -129,7 +129,18 @@ func sorted(list []string) []string {
 // eachVersion runs f in a bubble for every version from the given one on.
 func eachVersion(t *testing.T, from lite.Version, f func(*testing.T, lite.Version)) {
 	t.Helper()
-	for v := from; v <= lite.V07WIP; v++ {
+	versionsUpTo(t, from, lite.V07, f)
+}
+
+// eachVersionTo06 is eachVersion for a test that speaks the messages of those versions itself.
+func eachVersionTo06(t *testing.T, from lite.Version, f func(*testing.T, lite.Version)) {
+	t.Helper()
+	versionsUpTo(t, from, lite.V06, f)
+}
+
+func versionsUpTo(t *testing.T, from, to lite.Version, f func(*testing.T, lite.Version)) {
+	t.Helper()
+	for v := from; v <= to; v++ {
 		t.Run(v.String(), func(t *testing.T) {
 			synctest.Test(t, func(t *testing.T) { f(t, v) })
 		})

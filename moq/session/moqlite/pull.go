@@ -30,6 +30,7 @@ type pull struct {
 	broadcast string            // as the peer names it
 	watchdog  *ingress.Watchdog // of the broadcast; nil: none
 	opening   *opening          // nil unless it begins with an age of 0
+	on07      *pull07           // nil on earlier versions
 	waited    func()            // ends the wait for an answer; can be called again
 
 	mu      sync.Mutex  // guards what follows
@@ -39,7 +40,7 @@ type pull struct {
 	from    uint64        // first group according to the peer, which may be the first sent, not the lowest; valid if started
 	known   chan struct{} // closed when started
 	end     uint64        // one past the last group, according to the peer; 0 until then
-	counted uint64        // number of group streams, according to the peer; 07, or if exact
+	counted uint64        // number of group streams, according to the peer; valid if exact
 	exact   bool          // see answerStreams
 	unsent  uint64        // numbers that the peer has named in SUBSCRIBE_DROP
 	drops   dropJudge
@@ -49,26 +50,47 @@ type pull struct {
 // publisher can serve the track.
 var errUnserved = errors.New("not served")
 
+// newPull prepares a subscription that requests the groups from floor on. The caller calls its waited.
+func (u *upstream) newPull(w *moq.TrackWriter, floor uint64) *pull {
+	w.Track().SetClock(ingress.Clock{}) // for the delivery timeouts of viewers on MoQ Transport
+	w.AwaitStart(u.s.v >= lite.V05)
+	return &pull{
+		s: u.s, w: w, broadcast: u.broadcast(w.Key()), known: make(chan struct{}), opened: time.Now(), in: ingress.NewIntake[*ingest](floor),
+		watchdog: u.watchdog, waited: sync.OnceFunc(u.watchdog.Request()), objects: u.s.carriesObjects(),
+	}
+}
+
+// begin is called when the request has been sent. end stops all streams, and takes the error that the subscription ends with.
+func (c *pull) begin() (end func(err *error)) {
+	c.asked()
+	received := &c.s.peer.Counters().Ingress
+	received.SubscriptionsOpened.Add(1)
+	pulled := c.s.peer.Pulled.Join(c.broadcast, &received.Broadcasts, &received.BroadcastsClosed)
+	return func(err *error) {
+		c.stream.Stop(core.StreamCancelled)
+		if *err != nil { // the transport keeps a stream until both halves have ended
+			c.stream.Reset(core.StreamCancelled)
+		}
+		pulled()
+		received.SubscriptionsClosed.Add(1)
+		c.in.Stop(*err, func(in *ingest) { in.stream.Stop(core.StreamCancelled) })
+	}
+}
+
 // subscribe subscribes to the track while it is wanted. over: the track and w have ended; otherwise
 // nobody wants it now.
 func (u *upstream) subscribe(ctx context.Context, w *moq.TrackWriter, want moq.Demand) (over bool, err error) {
-	c := &pull{
-		s: u.s, w: w, broadcast: u.broadcast(w.Key()), known: make(chan struct{}), opened: time.Now(),
-		watchdog: u.watchdog, waited: sync.OnceFunc(u.watchdog.Request()), objects: u.s.carriesObjects(),
-	}
+	said := u.s.firstPreferences(want)
+	c := u.newPull(w, u.s.floor(said, want.Start))
+	defer c.waited()
 	c.subgroups.Track, c.subgroups.Run = w, u.s.peer.Work.Begin
 	c.subgroups.Fetch = func(ctx context.Context, g *moq.GroupWriter, last moq.Limit) error {
 		return u.fetch(ctx, w.Key(), g, 0, last, want.Priority)
 	}
-	said := c.preferences(want)
-	c.in = ingress.NewIntake[*ingest](u.s.floor(said, want.Start))
-	defer c.waited()
-	w.Track().SetClock(ingress.Clock{}) // for the delivery timeouts of viewers on MoQ Transport
-	w.AwaitStart(u.s.v >= lite.V05)
 	if u.s.v.HasFetch() && said.MaxAge == 0 {
 		defer c.open(ctx, u)()
 	}
-	c.id = u.s.register(c)
+	u.s.register(c)
 	defer u.s.unregister(c)
 	kind := lite.StreamSubscribe
 	if u.s.routesTracks() {
@@ -91,21 +113,9 @@ func (u *upstream) subscribe(ctx context.Context, w *moq.TrackWriter, want moq.D
 	if err != nil {
 		return false, err
 	}
-	c.asked()
-	defer func() { c.in.Stop(err, func(in *ingest) { in.stream.Stop(core.StreamCancelled) }) }()
-	received := &u.s.peer.Counters().Ingress
-	received.SubscriptionsOpened.Add(1)
-	defer received.SubscriptionsClosed.Add(1)
-	defer u.s.peer.Pulled.Join(c.broadcast, &received.Broadcasts, &received.BroadcastsClosed)()
-
+	defer c.begin()(&err)
 	answers := make(chan error, 1)
 	u.s.peer.Work.Go(func() { answers <- c.readAnswers() })
-	defer func() {
-		c.stream.Stop(core.StreamCancelled)
-		if err != nil { // the transport keeps a stream until both halves have ended
-			c.stream.Reset(core.StreamCancelled)
-		}
-	}()
 	begun, known := c.in.Begun(), c.known
 	var settled, ageless <-chan time.Time
 	young := time.After(ingress.FirstGroupWait)
@@ -126,7 +136,7 @@ func (u *upstream) subscribe(ctx context.Context, w *moq.TrackWriter, want moq.D
 		if err != nil {
 			return false, err
 		}
-		if u.s.v.HasFetch() {
+		if u.s.v.HasFetch() && !c.lowersStart() {
 			fetch := func(g *moq.GroupWriter) error { return u.fetch(ctx, w.Key(), g, 0, moq.Limit{}, next.Priority) }
 			c.in.FetchEarlier(ctx, w, next.Named, u.s.peer.Work.Go, fetch, u.s.breakOff)
 		}
@@ -177,13 +187,26 @@ func (c *pull) sendUpdate(said lite.Preferences, next moq.Demand) (lite.Preferen
 // preferences encodes a demand. From 06 on there is no value for the newest group: the peer starts
 // there if no other group is recent enough. See [opening] for what that costs.
 func (c *pull) preferences(d moq.Demand) lite.Preferences {
-	p := c.s.preferences(d)
-	if c.s.v < lite.V06 || !d.Start.NoEarlier {
-		return p
+	from, started := c.start()
+	if !started || c.s.v < lite.V06 || !d.Start.NoEarlier {
+		return c.s.firstPreferences(d)
 	}
-	if from, started := c.start(); started {
-		p.GroupStart = lite.Some(from)
-	} else {
+	p := c.s.preferences(d)
+	if d.Named.Set && c.lowersStart() {
+		from = min(from, d.Named.V)
+	}
+	p.GroupStart = lite.Some(from)
+	return p
+}
+
+// lowersStart reports whether earlier groups are requested by an update, which our relays and clients follow from 06 on. Otherwise they are
+// fetched, and that takes their numbers.
+func (c *pull) lowersStart() bool { return c.s.v >= lite.V06 && (c.objects || c.s.carriesDetails()) }
+
+// firstPreferences is that for a subscription that has not started.
+func (s *Session) firstPreferences(d moq.Demand) lite.Preferences {
+	p := s.preferences(d)
+	if s.v >= lite.V06 && d.Start.NoEarlier {
 		p.MaxAge = 0
 	}
 	return p
@@ -240,11 +263,19 @@ func (s *Session) register(c *pull) uint64 {
 	}
 	s.mu.Lock()
 	defer s.mu.Unlock()
-	id := s.nextID
+	c.id = s.nextID
 	s.nextID++
-	s.subscribed[id] = c
-	s.peer.Streams.Subscribed(len(s.subscribed))
-	return id
+	s.subscribed[c.id] = c
+	s.peer.Streams.Subscribed(len(s.subscribed) + len(s.awaited))
+	return c.id
+}
+
+// takeID returns the next subscribe id, for a request that gets no content.
+func (s *Session) takeID() uint64 {
+	s.mu.Lock()
+	defer s.mu.Unlock()
+	s.nextID++
+	return s.nextID - 1
 }
 
 func (s *Session) unregister(c *pull) {
@@ -275,6 +306,7 @@ func (c *pull) group(h lite.GroupHeader) (*moq.GroupWriter, error) {
 		return nil, err
 	}
 	w.Arrives(time.Now())
+	c.s.peer.Counters().Ingress.Groups.Add(1)
 	return w, nil
 }
 
@@ -284,6 +316,10 @@ func (s *Session) receiveDatagrams(ctx context.Context) error {
 		b, err := s.peer.Conn.ReceiveDatagram(ctx)
 		if err != nil {
 			return nil // the connection has ended, or has no datagrams
+		}
+		if s.v >= lite.V07 {
+			ingress.CountRefusal(s.peer.Counters(), s.takeDatagram07(b))
+			continue
 		}
 		m, err := lite.DecodeDatagram(b, s.v)
 		if err != nil {
@@ -306,7 +342,7 @@ func (c *pull) datagram(d moq.Datagram) error {
 	c.s.peer.Received(c.broadcast, len(d.Payload))
 	c.in.Arrived(d.Sequence)
 	c.opening.arrive(d.Sequence, false)
-	if c.s.v < lite.V07WIP && d.Object == nil { // otherwise only streams are counted
+	if d.Object == nil { // otherwise only streams are counted
 		c.in.Count(1)
 	}
 	return c.w.WriteObjectDatagram(d, ingress.Clock{})
@@ -342,7 +378,7 @@ func (c *pull) finish(ctx context.Context, err error) error {
 // rest reports whether a group is missing, and how long nothing must have arrived to conclude that
 // no other one follows. Groups can arrive after the peer's FIN. Up to 04 that can be any group,
 // from 05 to 06 those below the start, because some peers report the first group sent, not the
-// lowest. From 07 on the peer counts all streams. Without a start nothing was sent.
+// lowest. Without a start nothing was sent.
 func (c *pull) rest(info moq.TrackInfo, count, lowest uint64) (missing bool, quiet time.Duration) {
 	newest, _, begun := c.w.Track().Largest()
 	c.mu.Lock()
@@ -350,7 +386,7 @@ func (c *pull) rest(info moq.TrackInfo, count, lowest uint64) (missing bool, qui
 	switch {
 	case c.s.v < lite.V05:
 		return false, ingress.Grace
-	case c.s.v >= lite.V07WIP || c.exact:
+	case c.exact:
 		return count < c.counted, 0
 	case !c.started:
 		return false, 0

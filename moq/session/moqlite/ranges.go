@@ -109,10 +109,7 @@ func (u *upstream) FetchRange(ctx context.Context, key moq.TrackKey, r fetchrang
 	if err != nil {
 		return egress.ModelError(err)
 	}
-	cancel := func() {
-		stream.Reset(core.StreamCancelled)
-		stream.Stop(core.StreamCancelled)
-	}
+	cancel := func() { cancelStream(stream) }
 	defer context.AfterFunc(ctx, cancel)()
 	s.peer.Counters().Ingress.Fetches.Add(1)
 	in := &rangeIngest{ingest: s.newIngest(stream)}

@@ -111,7 +111,7 @@ func (d *discovery) typed(kind lite.AnnounceType, body []byte) error {
 	case lite.TypeAnnounceStart:
 		return d.typedStart(body)
 	case lite.TypeAnnounceUpdate:
-		m, err := d.expander.Update(body)
+		m, err := lite.DecodeAnnounceUpdate(body, d.s.v)
 		if err != nil && !overLimit(err) {
 			return err
 		}
@@ -128,7 +128,7 @@ func (d *discovery) typed(kind lite.AnnounceType, body []byte) error {
 			d.use(l, m.Hops, m.Cost)
 		}
 	case lite.TypeAnnounceEnd:
-		m, err := d.expander.End(body)
+		m, err := lite.DecodeAnnounceEnd(body, d.s.v)
 		if err != nil {
 			return err
 		}
@@ -149,7 +149,7 @@ func (d *discovery) typed(kind lite.AnnounceType, body []byte) error {
 func (d *discovery) typedStart(body []byte) error {
 	id := d.next
 	d.next++
-	m, err := d.expander.Start(body)
+	m, err := lite.DecodeAnnounceStart(body, d.s.v)
 	if overLimit(err) {
 		d.s.peer.Surplus(core.LimitPaths, err)
 		d.refused++
@@ -177,5 +177,5 @@ func (d *discovery) find(id uint64) (l *learnt, known bool) {
 // overLimit reports whether an announcement exceeds a limit. It is then refused, which is not a
 // protocol violation.
 func overLimit(err error) bool {
-	return errors.Is(err, wire.ErrTooLarge) || errors.Is(err, wire.ErrTooMany) || errors.Is(err, lite.ErrForgotten)
+	return errors.Is(err, wire.ErrTooLarge) || errors.Is(err, wire.ErrTooMany)
 }

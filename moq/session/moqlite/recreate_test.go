@@ -66,7 +66,7 @@ func TestSecondPublisherLacksTheTrack(t *testing.T) {
 // TestReadAfterThePublisherHasLeft: some publishers write when asked for a track's info, and have
 // left when the viewer subscribes right after that. It still gets what they wrote.
 func TestReadAfterThePublisherHasLeft(t *testing.T) {
-	eachVersion(t, lite.V05, func(t *testing.T, v lite.Version) {
+	eachVersionTo06(t, lite.V05, func(t *testing.T, v lite.Version) {
 		relay := newSide(3)
 		b := moq.NewBroadcast(relay.origin.Cache(), nil)
 		handle := relay.origin.Publish(camera, b)

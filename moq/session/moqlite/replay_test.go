@@ -36,7 +36,7 @@ func recordings(t *testing.T, scenario string, run func(*testing.T, lite.Version
 	all := golden.JSON[[]recording](t, "testdata/lite-sessions.json")
 	found := 0
 	for _, r := range all {
-		for v := lite.V01; v <= lite.V07WIP; v++ {
+		for v := lite.V01; v <= lite.V06; v++ {
 			if r.Scenario != scenario || !strings.HasSuffix(r.Version, v.String()) {
 				continue
 			}

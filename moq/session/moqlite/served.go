@@ -40,13 +40,25 @@ func (v *served) AppendHeader(b []byte, r *moq.GroupReader, _ int) []byte {
 		v.uncounted = true
 		return subgroupHeader{v.id, r.Sequence(), sub}.append(streamSubgroup.Append(b, v.s.v))
 	}
-	h := lite.GroupHeader{Subscribe: v.id, Sequence: r.Sequence(), FrameStart: uint64(r.First() + r.Frames())}
-	return lite.AppendGroupStream(b, v.s.v, h)
+	return appendGroupHeader(b, v.s.v, v.id, r)
+}
+
+// appendGroupHeader appends the start of a stream for the rest of a group.
+func appendGroupHeader(b []byte, v lite.Version, subscribe uint64, r *moq.GroupReader) []byte {
+	return lite.AppendGroupStream(b, v, lite.GroupHeader{Subscribe: subscribe, Sequence: r.Sequence(), FrameStart: uint64(r.First() + r.Frames())})
+}
+
+// AppendEnd implements [egress.Ender].
+func (v *served) AppendEnd(b []byte, r *moq.GroupReader, _ moq.Limit, cut bool) []byte {
+	if cut {
+		return b
+	}
+	return v.s.appendGroupEnd(b, r)
 }
 
 // Raw is true on 05 and 06 for whole groups.
 func (v *served) Raw(r *moq.GroupReader) bool {
-	return v.s.v.HasTimestamps() && v.s.v < lite.V07WIP && r.Frames() == 0
+	return v.s.v.HasTimestamps() && r.Frames() == 0
 }
 
 // AppendFrame appends a frame's header.
@@ -79,9 +91,9 @@ func (v *served) Begins(sequence uint64) {
 
 // Settle sends the end of the track, and ends the subscription after the last group.
 func (v *served) Settle(at egress.Standing) (over, retry bool) {
-	if at.Known && !v.ended && v.s.v >= lite.V05 && (at.Drained || v.began && v.s.v < lite.V07WIP) {
+	if at.Known && !v.ended && v.s.v >= lite.V05 && (at.Drained || v.began) {
 		v.ended = true
-		v.answers = lite.SubscribeEnd{Group: at.End, Streams: at.Streams}.Append(v.answers, v.s.v)
+		v.answers = lite.SubscribeEnd{Group: at.End}.Append(v.answers, v.s.v)
 	}
 	if at.Drained && !at.Open && v.tracks && at.Reason != "" && !v.explained {
 		v.explained = true
@@ -91,7 +103,7 @@ func (v *served) Settle(at egress.Standing) (over, retry bool) {
 		v.uncounted = false
 		v.answers = wire.AppendVarint(append(v.answers, answerStreams), at.Streams)
 	}
-	if !v.sendAnswers() {
+	if !v.s.tryAnswers(v.stream, &v.answers) {
 		return false, true
 	}
 	if !at.Drained || at.Open {
@@ -101,16 +113,16 @@ func (v *served) Settle(at egress.Standing) (over, retry bool) {
 	return true, false
 }
 
-// sendAnswers writes pending control messages. It returns false if there is no credit.
-func (v *served) sendAnswers() bool {
-	if len(v.answers) == 0 {
+// tryAnswers writes the pending control messages of a subscription. It returns false if there is no credit.
+func (s *Session) tryAnswers(stream core.SendStream, answers *[]byte) bool {
+	if len(*answers) == 0 {
 		return true
 	}
-	if err := v.stream.TryWrite(v.answers); errors.Is(err, core.ErrNoCredit) {
+	if err := stream.TryWrite(*answers); errors.Is(err, core.ErrNoCredit) {
 		return false
 	}
-	v.s.peer.Counters().Control.Sent[core.ClassSubscribe].Add(uint64(len(v.answers)))
-	v.answers = nil
+	s.peer.Counters().Control.Sent[core.ClassSubscribe].Add(uint64(len(*answers)))
+	*answers = nil
 	return true
 }
 

@@ -1,13 +1,18 @@
 // Package moqlite implements moq-lite over a [core.Conn]: it serves the broadcasts of an
 // [moq.Origin] to the peer, and adds the peer's to it.
 //
+// moq-lite-07 shares sessions, lookups, the sender and the parser of groups with the earlier versions. Files that end in 07 have what it
+// does differently.
+//
 // Start with [Handshake]. The caller then decides what the peer may do and calls [Session.Run].
 package moqlite
 
 import (
 	"context"
 	"fmt"
+	"io"
 	"sync"
+	"sync/atomic"
 
 	"github.com/moqmesh/moqmesh/moq"
 	"github.com/moqmesh/moqmesh/moq/session/core"
@@ -30,10 +35,17 @@ type Session struct {
 	peerExtensions setupExtensions // valid when setupc is closed
 	legacy         core.Stream     // the SETUP stream of 01 and 02; the session ends with it
 
-	mu         sync.Mutex          // guards what follows
-	nextID     uint64              // next subscribe id
-	subscribed map[uint64]*pull    // our subscriptions by id
-	served     map[uint64]struct{} // subscribe ids of the peer
+	// On 07:
+	announceStream    chan io.Reader // gets the peer's
+	hasAnnounceStream atomic.Bool
+	auth              authStreams
+	ranges            core.Slots // that the peer's subscriptions have besides their first
+
+	mu         sync.Mutex               // guards what follows
+	nextID     uint64                   // next subscribe id
+	subscribed map[uint64]*pull         // our subscriptions by id
+	awaited    map[uint64]*awaitedGroup // our fetches on 07, likewise
+	served     map[uint64]struct{}      // subscribe ids of the peer
 }
 
 // Version is the version that the session uses.
@@ -67,12 +79,15 @@ func (s *Session) Run(ctx context.Context, access core.Access) error {
 // start starts everything except the sender.
 func (s *Session) start() {
 	s.checkRequiredPath()
+	s.ranges.SetMost(int64(s.peer.Limits.Subscriptions))
 	s.peer.Work.Run(s.acceptUni)
 	s.peer.Work.Run(s.acceptBidi)
 	if s.legacy != nil {
 		s.peer.Work.Run(s.watchLegacy)
 	}
-	if !s.peer.Access.NoPublish {
+	if s.v >= lite.V07 {
+		s.peer.Work.Run(s.discover07)
+	} else if !s.peer.Access.NoPublish {
 		s.peer.Work.Run(s.discover)
 	}
 }
@@ -108,8 +123,13 @@ func (s *Session) Idle() bool {
 	return len(s.subscribed) == 0 && len(s.served) == 0 && s.peer.Pending.None()
 }
 
-// Token is "": moq-lite has tokens only in the path.
-func (s *Session) Token() string { return "" }
+// Token is the one in the peer's SETUP. Before 07 a token is always in the path.
+func (s *Session) Token() string {
+	if !closed(s.setupc) {
+		return ""
+	}
+	return s.peerSetup.Token
+}
 
 // Assume is false: all peers can announce.
 func (s *Session) Assume(string) bool { return false }

@@ -26,9 +26,9 @@ func TestRequestsSayOneThing(t *testing.T) {
 		m        message
 		code     core.StreamCode
 	}{
-		"announce":  {lite.V01, lite.V07WIP, lite.StreamAnnounce, lite.AnnounceRequest{}, core.StreamCancelled},
-		"track":     {lite.V05, lite.V07WIP, lite.StreamTrack, lite.Track{Broadcast: camera, Name: "v"}, core.StreamCancelled},
-		"fetch":     {lite.V05, lite.V07WIP, lite.StreamFetch, lite.Fetch{Broadcast: camera, Track: "v"}, core.StreamCancelled},
+		"announce":  {lite.V01, lite.V06, lite.StreamAnnounce, lite.AnnounceRequest{}, core.StreamCancelled},
+		"track":     {lite.V05, lite.V06, lite.StreamTrack, lite.Track{Broadcast: camera, Name: "v"}, core.StreamCancelled},
+		"fetch":     {lite.V05, lite.V06, lite.StreamFetch, lite.Fetch{Broadcast: camera, Track: "v"}, core.StreamCancelled},
 		"subscribe": {lite.V01, lite.V02, lite.StreamSubscribe, subscribe, core.StreamCancelled},
 	} {
 		t.Run(name, func(t *testing.T) {
@@ -76,7 +76,7 @@ func TestGoawaySaysOneThing(t *testing.T) {
 
 // TestWatchersLeave: a peer that does not read announcements can end its request.
 func TestWatchersLeave(t *testing.T) {
-	eachVersion(t, lite.V03, func(t *testing.T, v lite.Version) {
+	eachVersionTo06(t, lite.V03, func(t *testing.T, v lite.Version) {
 		relay := newSide(3)
 		relay.conf.Limits.AnnounceRequests = 1
 		for i := range 10 {
@@ -99,7 +99,7 @@ func TestWatchersLeave(t *testing.T) {
 
 // TestFetchersLeave: a peer that does not read the answer to a fetch can end its request.
 func TestFetchersLeave(t *testing.T) {
-	eachVersion(t, lite.V05, func(t *testing.T, v lite.Version) {
+	eachVersionTo06(t, lite.V05, func(t *testing.T, v lite.Version) {
 		relay := newSide(3)
 		relay.conf.Limits.Requests, relay.conf.Limits.Subscriptions = 1, 1
 		w := relay.local(t, "v")

@@ -11,7 +11,7 @@ import (
 )
 
 // A publisher on moq-lite skips groups in silence, and a gap in their numbers need not be a loss. So our relays ask to be
-// told, with extensionSkips; docs/reference/objects.md has the format. SUBSCRIBE_DROP cannot do that: 07 lacks it, and it
+// told, with extensionSkips; docs/reference/objects.md has the format. SUBSCRIBE_DROP cannot do that: it
 // counts in place of a stream, while we also report streams whose header may have arrived.
 
 const (

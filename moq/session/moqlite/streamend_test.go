@@ -10,7 +10,7 @@ import (
 
 // The transport keeps a stream until it has been read to its end or stopped. The FIN need not come with the track's info.
 func TestInfoStreamWithoutFINIsStopped(t *testing.T) {
-	eachVersion(t, lite.V05, func(t *testing.T, v lite.Version) {
+	eachVersionTo06(t, lite.V05, func(t *testing.T, v lite.Version) {
 		relay := newSide(3)
 		peer := relay.announcer(t, v)
 		s := relay.subscribe(t, moq.SubscribeOptions{})

@@ -20,7 +20,7 @@ func TestStuckViewerKeepsNothingStale(t *testing.T) {
 		maxAge time.Duration
 	}{{"as the track", age}, {"longer", 2 * age}, {"shorter", age / 2}} {
 		t.Run(tt.name, func(t *testing.T) {
-			eachVersion(t, lite.V03, func(t *testing.T, v lite.Version) {
+			eachVersionTo06(t, lite.V03, func(t *testing.T, v lite.Version) {
 				relay := newSide(3)
 				relay.conf.Limits.QueueBytes = 20_000
 				w := relay.local(t, "v")
@@ -58,7 +58,7 @@ func TestStuckViewerKeepsNothingStale(t *testing.T) {
 // TestBegunGroupIsFinished: who wants the live edge alone gets the rest of a group that was on its way as the next
 // one began, but not of one that is half a second behind.
 func TestBegunGroupIsFinished(t *testing.T) {
-	eachVersion(t, lite.V03, func(t *testing.T, v lite.Version) {
+	eachVersionTo06(t, lite.V03, func(t *testing.T, v lite.Version) {
 		relay := newSide(3)
 		w := relay.local(t, "v")
 		peer, _ := serveRaw(t, v, relay)

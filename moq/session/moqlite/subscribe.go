@@ -17,18 +17,11 @@ func (s *Session) serveSubscribe(ctx context.Context, q *request) {
 		s.refuse(q, err)
 		return
 	}
-	if !s.claim(m.ID) {
-		s.limit(q, core.LimitSubscriptions)
+	release, ok := s.admit(ctx, q, m.ID, m.Broadcast)
+	if !ok {
 		return
 	}
-	defer s.unclaim(m.ID)
-	if !s.peer.TakeSubscription() {
-		q.Reset(core.StreamOverloaded)
-		q.Stop(core.StreamOverloaded)
-		return
-	}
-	defer s.peer.GiveSubscription()
-	defer s.pulling(ctx, m.Broadcast)(0)
+	defer release()
 	defer s.peer.Pending.Add()() // before the publisher sees the demand, writes and finishes
 	out := &served{s: s, id: m.ID, broadcast: m.Broadcast, stream: q.Stream, objects: q.objects, tracks: q.tracks}
 	v, err := s.subscribe(ctx, q, m, out)
@@ -36,14 +29,10 @@ func (s *Session) serveSubscribe(ctx context.Context, q *request) {
 		q.reject(err)
 		return
 	}
-	defer s.peer.Reading(m.Broadcast, func() {
+	defer s.viewing(m.Broadcast, func() {
 		q.reject(moq.ErrUnroutable)
 		v.Leave()
 	})()
-	sent := &s.peer.Counters().Egress
-	sent.SubscriptionsOpened.Add(1)
-	defer sent.SubscriptionsClosed.Add(1)
-	defer s.peer.Viewed.Join(m.Broadcast, &sent.Broadcasts, &sent.BroadcastsClosed)()
 	answered := make(chan struct{})
 	s.peer.Work.Go(func() {
 		defer close(answered)
@@ -65,6 +54,39 @@ func (s *Session) serveSubscribe(ctx context.Context, q *request) {
 	case <-ctx.Done():
 	}
 	q.Stop(core.StreamCancelled) // ends readUpdates, unless the peer has sent FIN
+}
+
+// admit counts a subscription against the limits until release is called, or refuses it.
+func (s *Session) admit(ctx context.Context, q *request, id uint64, broadcast string) (release func(), ok bool) {
+	if !s.claim(id) {
+		s.limit(q, core.LimitSubscriptions)
+		return nil, false
+	}
+	if !s.peer.TakeSubscription() {
+		s.unclaim(id)
+		q.Reset(core.StreamOverloaded)
+		q.Stop(core.StreamOverloaded)
+		return nil, false
+	}
+	pulled := s.pulling(ctx, broadcast)
+	return func() {
+		pulled(0)
+		s.peer.GiveSubscription()
+		s.unclaim(id)
+	}, true
+}
+
+// viewing counts a subscription that is served until release is called. It calls end if the peer loses the right to it.
+func (s *Session) viewing(broadcast string, end func()) (release func()) {
+	read := s.peer.Reading(broadcast, end)
+	sent := &s.peer.Counters().Egress
+	sent.SubscriptionsOpened.Add(1)
+	viewed := s.peer.Viewed.Join(broadcast, &sent.Broadcasts, &sent.BroadcastsClosed)
+	return func() {
+		viewed()
+		sent.SubscriptionsClosed.Add(1)
+		read()
+	}
 }
 
 // halfCloseTime is how long we wait for the peer to close its half after the end of a subscription.

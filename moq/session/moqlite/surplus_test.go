@@ -41,7 +41,7 @@ func TestSurplusIsRefused(t *testing.T) {
 		if got := relay.known(); got != "room/00 room/01 room/02" {
 			t.Errorf("the relay knows %s, want the first three", got)
 		}
-		if n := relay.counters.Limited.Of(core.LimitAnnouncements); n != 17 && v != lite.V07WIP {
+		if n := relay.counters.Limited.Of(core.LimitAnnouncements); n != 17 {
 			t.Errorf("%d refusals counted, want 17", n)
 		} else if n := relay.counters.Limited.Load(); n != 17 {
 			t.Errorf("%d refusals counted in all, want 17", n)
@@ -95,7 +95,7 @@ func TestDeclinedTakeNoRoom(t *testing.T) {
 // TestPathsBeyondTheWire: a path that is too long, including the relay's root, is refused alone.
 // Passing it on would end the sessions of all who receive it.
 func TestPathsBeyondTheWire(t *testing.T) {
-	eachVersion(t, lite.V01, func(t *testing.T, v lite.Version) {
+	eachVersionTo06(t, lite.V01, func(t *testing.T, v lite.Version) {
 		relay, publisher, viewer := newSide(3), newSide(1), newSide(2)
 		relay.access.Root = "room"
 		_, served := join(t, v, publisher, relay)
@@ -119,7 +119,7 @@ func TestPathsBeyondTheWire(t *testing.T) {
 
 // TestOverlongAnnouncement: an announcement that is too long for any version is refused alone.
 func TestOverlongAnnouncement(t *testing.T) {
-	eachVersion(t, lite.V03, func(t *testing.T, v lite.Version) {
+	eachVersionTo06(t, lite.V03, func(t *testing.T, v lite.Version) {
 		relay := newSide(3)
 		p := relay.pricer(t, v)
 		long := strings.Repeat("x", lite.MaxPath+1)

@@ -79,33 +79,37 @@ func (s *Session) presentToken(ctx context.Context, token string) (left time.Dur
 	if _, err := s.PeerSetup(ctx); err != nil {
 		return 0, err
 	}
-	if !s.peerExtensions.renews {
+	if !s.peerExtensions.renews && s.v < lite.V07 {
 		return 0, renewal.ErrUnsupported
 	}
 	stream, err := s.peer.Conn.OpenStream(ctx)
 	if err != nil {
 		return 0, fmt.Errorf("open token stream: %w", err)
 	}
-	abort := func() {
-		stream.Reset(core.StreamCancelled)
-		stream.Stop(core.StreamCancelled)
+	stream.SetPriority(peering.ControlUrgency)
+	defer context.AfterFunc(ctx, func() { cancelStream(stream) })()
+	if s.v >= lite.V07 {
+		if left, err = s.exchangeToken07(stream, token); err != nil {
+			cancelStream(stream)
+		}
+		return left, err
 	}
-	defer abort()
-	defer context.AfterFunc(ctx, abort)()
+	defer cancelStream(stream)
 	answer, err := s.exchangeToken(stream, token)
-	if err != nil {
-		return 0, err
+	if err == nil && answer.refusal != "" {
+		return 0, refusalOf(answer.refusal)
 	}
-	if answer.refusal != "" {
-		code, _, _ := strings.Cut(answer.refusal, ":")
-		return 0, &renewal.Refusal{Code: code}
-	}
-	return answer.expires, nil
+	return answer.expires, err
+}
+
+// refusalOf reads the text of a [renewal.Refusal].
+func refusalOf(text string) error {
+	code, _, _ := strings.Cut(text, ":")
+	return &renewal.Refusal{Code: code}
 }
 
 func (s *Session) exchangeToken(stream core.Stream, token string) (tokenAnswer, error) {
 	enc := s.v.Encoding()
-	stream.SetPriority(peering.ControlUrgency)
 	b := streamToken.Append(nil, s.v)
 	b = enc.PrefixLength(enc.AppendString(b, token), len(b))
 	if err := s.send(stream, core.ClassSession, b); err != nil {

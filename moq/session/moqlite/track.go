@@ -1,20 +1,22 @@
 package moqlite
 
 import (
+	"cmp"
 	"context"
 	"errors"
 	"time"
 
 	"github.com/moqmesh/moqmesh/moq"
 	"github.com/moqmesh/moqmesh/moq/wire/lite"
+	"github.com/moqmesh/moqmesh/moq/wire/lite07"
 )
 
 // serveTrack answers TRACK with the track's info.
-func (s *Session) serveTrack(ctx context.Context, q *request) {
-	m, err := lite.DecodeTrack(q.body, s.v)
+func (s *Session) serveTrack(ctx context.Context, q *request) error {
+	m, err := s.decodeTrack(q.body)
 	if err != nil {
 		s.refuse(q, err)
-		return
+		return violation(err)
 	}
 	defer s.pulling(ctx, m.Broadcast)(subscribing)
 	defer s.peer.Pending.Add()()
@@ -23,20 +25,36 @@ func (s *Session) serveTrack(ctx context.Context, q *request) {
 	t, info, err := s.trackInfo(ctx, m, q.relay)
 	if err != nil {
 		q.reject(err)
-		return
+	} else if s.send(q, q.class, s.appendInfo(nil, q, t, info)) == nil {
+		closeAfterMessage(q)
 	}
-	var answer []byte
+	return nil
+}
+
+// decodeTrack decodes TRACK. Before 07 it has no identity.
+func (s *Session) decodeTrack(body []byte) (lite07.Track, error) {
+	if s.v >= lite.V07 {
+		return lite07.DecodeTrack(body)
+	}
+	m, err := lite.DecodeTrack(body, s.v)
+	return lite07.Track{Target: lite07.Target{Broadcast: m.Broadcast}, Name: m.Name}, err
+}
+
+// appendInfo appends TRACK_INFO, and what the extensions add to it.
+func (s *Session) appendInfo(b []byte, q *request, t *moq.Track, info moq.TrackInfo) []byte {
 	if q.tracks {
-		answer = append(answer, answerInfo)
+		b = append(b, answerInfo)
 	}
-	answer = lite.TrackInfo{Priority: info.Priority, MaxAge: info.MaxAge, Timescale: info.Timescale}.Append(answer, s.v)
+	if s.v < lite.V07 {
+		b = lite.TrackInfo{Priority: info.Priority, MaxAge: info.MaxAge, Timescale: info.Timescale}.Append(b, s.v)
+	}
 	if q.objects {
-		answer = appendTrackProperties(answer, t)
+		b = appendTrackProperties(b, t)
 	}
-	if s.send(q, q.class, answer) != nil {
-		return
+	if s.v >= lite.V07 || s.carriesDetails() {
+		b = info07(info).Append(b)
 	}
-	q.Close()
+	return b
 }
 
 // subscribing is how long a relay that asked for track info counts as pulling the track, since it
@@ -45,7 +63,7 @@ const subscribing = time.Second
 
 // trackInfo waits for the publisher's answer. If another publisher replaces one that did not
 // answer, it asks that one.
-func (s *Session) trackInfo(ctx context.Context, m lite.Track, relay uint64) (*moq.Track, moq.TrackInfo, error) {
+func (s *Session) trackInfo(ctx context.Context, m lite07.Track, relay uint64) (*moq.Track, moq.TrackInfo, error) {
 	var asked *moq.Broadcast
 	var refused error
 	for {
@@ -55,7 +73,7 @@ func (s *Session) trackInfo(ctx context.Context, m lite.Track, relay uint64) (*m
 				err = nil
 			}
 		}
-		if err != nil {
+		if err = cmp.Or(err, checkIdentity(found.b, m.Identity)); err != nil {
 			return nil, moq.TrackInfo{}, err
 		}
 		b := found.b

@@ -29,7 +29,7 @@ const (
 
 // Declare implements [egress.Declarer].
 func (v *served) Declare(r moq.GroupRange) bool {
-	if v.s.v < lite.V05 || v.s.v >= lite.V07WIP {
+	if v.s.v < lite.V05 {
 		return true
 	}
 	if len(v.answers) >= maxAnswers {
@@ -88,9 +88,14 @@ func (c *pull) declared(m lite.SubscribeDrop) {
 	for _, r := range unused {
 		c.w.SkipGroups(r.First, r.Last)
 	}
+	c.noteDeclared(len(unused) > 0)
+}
+
+// noteDeclared wakes the groups that wait for a declaration. some: numbers have become unused.
+func (c *pull) noteDeclared(some bool) {
 	c.mu.Lock()
 	defer c.mu.Unlock()
-	c.drops.overdue = c.drops.overdue && len(unused) == 0
+	c.drops.overdue = c.drops.overdue && !some
 	c.drops.declared.Open()
 }
 
@@ -107,7 +112,7 @@ func (c *pull) arrive(sequence uint64) {
 	expected := c.drops.groups > 0 && !c.drops.overdue && (leap > hugeDrop || leap > wideDrop && t.HasUnused())
 	c.drops.arrive(sequence)
 	c.mu.Unlock()
-	if !expected || c.s.v < lite.V05 || c.s.v >= lite.V07WIP || known() {
+	if !expected || c.s.v < lite.V05 || known() {
 		return
 	}
 	ctx, cancel := context.WithTimeout(c.s.peer.Conn.Context(), declarationWait+2*c.s.peer.Conn.Stats().RTT)

@@ -6,6 +6,7 @@ import (
 	"errors"
 	"fmt"
 	"io"
+	"sync"
 	"time"
 
 	"github.com/moqmesh/moqmesh/moq"
@@ -15,6 +16,7 @@ import (
 	"github.com/moqmesh/moqmesh/moq/session/internal/peering"
 	"github.com/moqmesh/moqmesh/moq/wire"
 	"github.com/moqmesh/moqmesh/moq/wire/lite"
+	"github.com/moqmesh/moqmesh/moq/wire/lite07"
 )
 
 // upstream is a broadcast of the peer, a [moq.Source].
@@ -23,6 +25,10 @@ type upstream struct {
 	path     string            // as the peer names it
 	watchdog *ingress.Watchdog // nil: it is not announced
 	below    bool              // the peer has announced only a prefix of it, see Below
+	identity lite07.Identity   // that it has announced on 07
+
+	mu   sync.Mutex // guards list
+	list *trackList // nil while nobody asks for it
 }
 
 // Source pulls a path of the peer, whether it is announced or not.
@@ -94,8 +100,7 @@ func (s *Session) request(ctx context.Context, kind lite.BidiStream, class core.
 	stop := context.AfterFunc(ctx, func() { stream.Reset(core.StreamCancelled) })
 	defer stop()
 	if err := s.send(stream, class, body(kind.Append(nil, s.v))); err != nil {
-		stream.Reset(core.StreamCancelled)
-		stream.Stop(core.StreamCancelled)
+		cancelStream(stream)
 		return nil, fmt.Errorf("send request: %w", cmp.Or(context.Cause(ctx), err))
 	}
 	return stream, nil
@@ -109,7 +114,8 @@ func (u *upstream) run(ctx context.Context, w *moq.TrackWriter) (err error) {
 	}
 	asking, giveUp := context.WithCancelCause(ctx)
 	defer func() { giveUp(err) }() // so the track ends with this error, whichever request ends it
-	described := u.describe(asking, w)
+	description := u.describe(asking, w)
+	described := description.done
 	settle := func() {
 		for !awaitSubscriber(w, described) && !closed(described) {
 			if w.Release() { // first, so that a reader who comes now gets a new track, and not the end of this one
@@ -122,7 +128,11 @@ func (u *upstream) run(ctx context.Context, w *moq.TrackWriter) (err error) {
 	wanted := func(d moq.Demand) bool { return d.Subscribers > 0 }
 	keep := func() time.Duration { return keepIdle(w.Track()) }
 	return ingress.Supply(ctx, w, keep, wanted, func(d moq.Demand) (over bool, err error) {
-		over, err = u.subscribe(ctx, w, d)
+		if u.s.v >= lite.V07 {
+			over, err = u.subscribe07(ctx, w, d, description)
+		} else {
+			over, err = u.subscribe(ctx, w, d)
+		}
 		u.s.peer.Avoid(u.watchdog, err)
 		switch {
 		case errors.Is(err, errUnserved) && !closed(described):
@@ -177,6 +187,9 @@ func (u *upstream) fetch(ctx context.Context, key moq.TrackKey, g *moq.GroupWrit
 		return err
 	}
 	defer done()
+	if u.s.v >= lite.V07 {
+		return u.fetch07(ctx, key, g, frame, priority)
+	}
 	kind := lite.StreamFetch
 	if t := g.Track(); u.s.carriesObjects() && !t.IsReplay() && (last.Set || t.HasObjects()) {
 		kind = streamFetchObjects
@@ -194,10 +207,7 @@ func (u *upstream) fetch(ctx context.Context, key moq.TrackKey, g *moq.GroupWrit
 	if err != nil {
 		return err
 	}
-	defer context.AfterFunc(ctx, func() {
-		stream.Reset(core.StreamCancelled)
-		stream.Stop(core.StreamCancelled)
-	})()
+	defer context.AfterFunc(ctx, func() { cancelStream(stream) })()
 	u.s.peer.Counters().Ingress.Fetches.Add(1)
 	in := u.s.newIngest(stream)
 	in.watchdog, in.broadcast = u.watchdog, u.broadcast(key)
@@ -205,7 +215,7 @@ func (u *upstream) fetch(ctx context.Context, key moq.TrackKey, g *moq.GroupWrit
 	switch err = in.first(); {
 	case err != nil:
 	case kind == lite.StreamFetch:
-		err = in.frames(g, u.s.v)
+		_, err = in.frames(u.s.newParser(g))
 	default:
 		if err = ingress.CopyFetched(g, &in.Reader, in); err == nil {
 			err = g.Close()
@@ -215,8 +225,7 @@ func (u *upstream) fetch(ctx context.Context, key moq.TrackKey, g *moq.GroupWrit
 		stream.Close()
 		return nil
 	}
-	stream.Reset(core.StreamCancelled)
-	stream.Stop(core.StreamCancelled)
+	cancelStream(stream)
 	if ctx.Err() != nil {
 		err = moq.ErrCancelled
 	}

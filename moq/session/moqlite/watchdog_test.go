@@ -25,7 +25,7 @@ func (s *side) standby(t *testing.T, cost uint64) {
 // TestAnotherPublisherAnswers: if a publisher does not answer a request for a track, another one
 // does.
 func TestAnotherPublisherAnswers(t *testing.T) {
-	eachVersion(t, lite.V05, func(t *testing.T, v lite.Version) {
+	eachVersionTo06(t, lite.V05, func(t *testing.T, v lite.Version) {
 		relay := newSide(3)
 		relay.announcer(t, v) // answers nothing
 		peer, _ := serveRaw(t, v, relay)
@@ -54,7 +54,7 @@ func TestWatchdog(t *testing.T) {
 	}
 	for name, tt := range waits {
 		t.Run(name, func(t *testing.T) {
-			eachVersion(t, lite.V04, func(t *testing.T, v lite.Version) { // before that the route has an unknown hop, and any other is better
+			eachVersionTo06(t, lite.V04, func(t *testing.T, v lite.Version) { // before that the route has an unknown hop, and any other is better
 				relay := newSide(3)
 				relay.announcer(t, v)
 				relay.standby(t, 1000)

@@ -1,13 +1,10 @@
 package lite
 
-import "github.com/moqmesh/moqmesh/moq/wire"
-
 // AnnounceRequest opens an announce stream: it asks for every broadcast below a
 // prefix, now and from now on. ANNOUNCE_REQUEST.
 type AnnounceRequest struct {
 	Prefix     string // clean; at most MaxPath bytes; empty = everything
 	ExcludeHop uint64 // leave out routes through this hop; 0 = none; 04 and 05
-	Hidden     bool   // also names with a segment that starts with "." below Prefix; 07
 }
 
 // Append appends the framed message.
@@ -18,9 +15,6 @@ func (m AnnounceRequest) Append(b []byte, v Version) []byte {
 	if v.HasExcludeHop() {
 		b = enc.AppendVarint(b, m.ExcludeHop)
 	}
-	if v.HasHidden() {
-		b = wire.AppendBool(b, m.Hidden)
-	}
 	return enc.PrefixLength(b, start)
 }
 
@@ -30,9 +24,6 @@ func DecodeAnnounceRequest(body []byte, v Version) (m AnnounceRequest, err error
 	m.Prefix = r.Path(MaxPath)
 	if v.HasExcludeHop() {
 		m.ExcludeHop = r.Varint()
-	}
-	if v.HasHidden() {
-		m.Hidden = r.Bool()
 	}
 	return m, finish(&r, "ANNOUNCE_REQUEST")
 }

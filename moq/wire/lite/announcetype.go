@@ -66,12 +66,8 @@ type AnnounceStart struct {
 	Cost   Cost
 }
 
-// Append appends the framed message. On 07 it refers to no earlier
-// announcement; an [AnnounceCompressor] writes it shorter.
+// Append appends the framed message.
 func (m AnnounceStart) Append(b []byte, v Version) []byte {
-	if v.HasCompression() {
-		return compressedStart{path: compressedPath{rest: m.Suffix}, hops: compressedHops{literal: m.Hops}, cost: m.Cost}.append(b, v)
-	}
 	enc := v.Encoding()
 	b = enc.AppendVarint(b, uint64(TypeAnnounceStart))
 	start := len(b)
@@ -81,25 +77,13 @@ func (m AnnounceStart) Append(b []byte, v Version) []byte {
 	return enc.PrefixLength(b, start)
 }
 
-// DecodeAnnounceStart decodes a body. On 07 one that refers to an earlier
-// announcement is wire.ErrValue: that takes an [AnnounceExpander].
+// DecodeAnnounceStart decodes a body.
 func DecodeAnnounceStart(body []byte, v Version) (m AnnounceStart, err error) {
-	if v.HasCompression() {
-		return decodeLiteralStart(body, v)
-	}
 	r := v.reader(body)
 	m.Suffix = r.Path(MaxPath)
 	m.Hops = readHops(&r)
 	m.Cost = readCost(&r, v)
 	return m, finish(&r, "ANNOUNCE_START")
-}
-
-func decodeLiteralStart(body []byte, v Version) (AnnounceStart, error) {
-	c, err := decodeCompressedStart(body, v)
-	if err == nil && (c.path.base != 0 || c.hops.base != 0) {
-		err = fmt.Errorf("decode ANNOUNCE_START: base without its stream: %w", wire.ErrValue)
-	}
-	return AnnounceStart{Suffix: c.path.rest, Hops: c.hops.literal, Cost: c.cost}, err
 }
 
 // AnnounceUpdate replaces the hops and cost of a live announcement; its path
@@ -110,11 +94,8 @@ type AnnounceUpdate struct {
 	Cost Cost
 }
 
-// Append appends the framed message; on 07 as [AnnounceStart.Append] does.
+// Append appends the framed message.
 func (m AnnounceUpdate) Append(b []byte, v Version) []byte {
-	if v.HasCompression() {
-		return compressedUpdate{id: m.ID, hops: compressedHops{literal: m.Hops}, cost: m.Cost}.append(b, v)
-	}
 	enc := v.Encoding()
 	b = enc.AppendVarint(b, uint64(TypeAnnounceUpdate))
 	start := len(b)
@@ -124,24 +105,13 @@ func (m AnnounceUpdate) Append(b []byte, v Version) []byte {
 	return enc.PrefixLength(b, start)
 }
 
-// DecodeAnnounceUpdate decodes a body; on 07 as [DecodeAnnounceStart] does.
+// DecodeAnnounceUpdate decodes a body.
 func DecodeAnnounceUpdate(body []byte, v Version) (m AnnounceUpdate, err error) {
-	if v.HasCompression() {
-		return decodeLiteralUpdate(body, v)
-	}
 	r := v.reader(body)
 	m.ID = r.Varint()
 	m.Hops = readHops(&r)
 	m.Cost = readCost(&r, v)
 	return m, finish(&r, "ANNOUNCE_UPDATE")
-}
-
-func decodeLiteralUpdate(body []byte, v Version) (AnnounceUpdate, error) {
-	c, err := decodeCompressedUpdate(body, v)
-	if err == nil && c.hops.base != 0 {
-		err = fmt.Errorf("decode ANNOUNCE_UPDATE: base without its stream: %w", wire.ErrValue)
-	}
-	return AnnounceUpdate{ID: c.id, Hops: c.hops.literal, Cost: c.cost}, err
 }
 
 // AnnounceEnd withdraws an announcement and retires its id for good,

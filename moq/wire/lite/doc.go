@@ -1,4 +1,4 @@
-// Package lite is the wire codec of moq-lite 01 to 07: one struct a message,
+// Package lite is the wire codec of moq-lite 01 to 06, and of what 07 has kept: one struct a message,
 // with Append out and Decode in.
 //
 // Append writes the whole framed message, that is its type where it has one,
@@ -11,9 +11,6 @@
 // Frames inside a group and datagrams have no length around them and are on
 // the hot path: [AppendFrameHeader], [ParseFrameHeader], [ParseGroupHeader]
 // and [DecodeDatagram] do not allocate.
-//
-// On moq-lite 07 announcements refer to earlier ones of their stream, so they
-// go through an [AnnounceCompressor] and an [AnnounceExpander].
 //
 // The codec knows layouts, not meaning: whether an announce id is live or a
 // subscription exists is the session's business. Decoded strings and hop lists

@@ -30,8 +30,8 @@ func (v Version) HasAnnounceOK() bool { return v >= V05 }
 // HasTrackInfo reports whether track streams exist.
 func (v Version) HasTrackInfo() bool { return v >= V05 }
 
-// HasFetch reports whether fetch streams exist. 03 and 04 define the message,
-// but peers refuse it there.
+// HasFetch reports whether a single group can be requested. 03 and 04 define
+// the message, but peers refuse it there. 07 has a range for it.
 func (v Version) HasFetch() bool { return v >= V05 }
 
 // HasTimestamps reports whether frames carry a timestamp.
@@ -52,12 +52,8 @@ func (v Version) HasCost() bool { return v >= V06WIP }
 // inside a group, and with it that a group start is a plain floor.
 func (v Version) HasFrameBounds() bool { return v >= V06 }
 
-// HasHidden reports whether [AnnounceRequest] can ask for hidden names.
-func (v Version) HasHidden() bool { return v >= V07WIP }
-
-// HasCompression reports whether announcements refer to earlier ones of their
-// stream; see [AnnounceCompressor].
-func (v Version) HasCompression() bool { return v >= V07WIP }
+// HasHidden reports whether a request for announcements can ask for hidden names.
+func (v Version) HasHidden() bool { return v >= V07 }
 
 // hasOrdered reports whether messages hold the byte "ordered", which is written
 // as 0 and ignored.

@@ -99,7 +99,7 @@ func TestSetupBounds(t *testing.T) {
 		t.Errorf("64 unknown parameters: %+v, %v", got, err)
 	}
 	all := Setup{Probe: ProbeIncrease, Path: "/?jwt=x", Role: RoleSubscriber, Cost: Some(0), Hop: 9}
-	if got, err := DecodeSetup(all.Append(nil, V07WIP)[1:], V07WIP); err != nil || got != all {
+	if got, err := DecodeSetup(all.Append(nil, V06)[1:], V06); err != nil || got != all {
 		t.Errorf("%+v reads as %+v, %v", all, got, err)
 	}
 }

@@ -47,6 +47,23 @@ func ParseFrameHeader(b []byte, v Version) (delta int64, size uint64, n int, err
 	return delta, size, n + used, nil
 }
 
+// endSize takes the place of a frame's size in what [AppendGroupEnd] appends.
+const endSize = MaxFrame + 1
+
+// AppendGroupEnd appends where a group ends, after its last frame. It is sent only to a peer whose [Setup] has Details.
+func AppendGroupEnd(b []byte, end uint64) []byte {
+	return wire.AppendVarint(wire.AppendVarint(b, end), endSize)
+}
+
+// ParseGroupEnd is for bytes that [ParseFrameHeader] has refused. n is 0 unless they are from AppendGroupEnd.
+func ParseGroupEnd(b []byte) (end uint64, n int) {
+	r := wire.NewReader(wire.QUIC, b)
+	if end = r.Varint(); r.Varint() != endSize {
+		return 0, 0
+	}
+	return end, len(b) - r.Len()
+}
+
 // FrameTime returns the timestamp that delta leads to from prev. ok is false
 // where that is outside 0 to wire.MaxVarint, which fails the group.
 func FrameTime(prev uint64, delta int64) (next uint64, ok bool) {

@@ -28,7 +28,7 @@ func fuzzMessages(f *testing.F, names ...string) {
 		f.Add(uint8(which), uint8(v), body)
 	}
 	f.Fuzz(func(t *testing.T, which, version uint8, body []byte) {
-		v := V01 + Version(version)%V07WIP
+		v := V01 + Version(version)%V06
 		m := messages[names[int(which)%len(names)]]
 		got, err := m.decode(body, v)
 		if err != nil || !onWire(got, v) {
@@ -63,7 +63,7 @@ func onWire(m appender, v Version) bool {
 func FuzzSetup(f *testing.F) { fuzzMessages(f, "SETUP", "GOAWAY", "PROBE", "SESSION_INFO") }
 
 func FuzzAnnounce(f *testing.F) {
-	fuzzMessages(f, "ANNOUNCE_REQUEST", "ANNOUNCE_OK", "ANNOUNCE", "ANNOUNCE_END")
+	fuzzMessages(f, "ANNOUNCE_REQUEST", "ANNOUNCE_OK", "ANNOUNCE", "ANNOUNCE_START", "ANNOUNCE_END")
 }
 
 func FuzzSubscribe(f *testing.F) {
@@ -71,31 +71,6 @@ func FuzzSubscribe(f *testing.F) {
 }
 
 func FuzzRequest(f *testing.F) { fuzzMessages(f, "TRACK", "TRACK_INFO", "FETCH") }
-
-// FuzzAnnounceStream reads whole announce streams. The expanded messages, compressed again, must
-// expand to the same.
-func FuzzAnnounceStream(f *testing.F) {
-	for _, row := range readVectors(f, "lite.json") {
-		switch row.Message {
-		case "announce-stream-compressed", "ANNOUNCE_START":
-			f.Add(uint8(row.version(f)), row.bytes(f))
-		}
-	}
-	f.Fuzz(func(t *testing.T, version uint8, b []byte) {
-		v := V06WIP + Version(version)%3
-		x, c, again := NewAnnounceExpander(v), NewAnnounceCompressor(v), NewAnnounceExpander(v)
-		for r := bytes.NewReader(b); ; {
-			m, err := readExpanded(x, r, v)
-			if err != nil {
-				return
-			}
-			same, err := readExpanded(again, bytes.NewReader(appendCompressed(c, nil, m)), v)
-			if diff := cmp.Diff(m, same, cmpopts.EquateEmpty()); diff != "" || err != nil {
-				t.Fatalf("%s: %v: -first +again\n%s", v, err, diff)
-			}
-		}
-	})
-}
 
 // FuzzGroupStream parses a group stream, and the same bytes as a datagram.
 func FuzzGroupStream(f *testing.F) {
@@ -108,7 +83,7 @@ func FuzzGroupStream(f *testing.F) {
 		}
 	}
 	f.Fuzz(func(t *testing.T, version uint8, b []byte) {
-		v := V01 + Version(version)%V07WIP
+		v := V01 + Version(version)%V06
 		if d, err := DecodeDatagram(b, v); err == nil {
 			same, err := DecodeDatagram(d.Append(nil, v), v)
 			if diff := cmp.Diff(d, same, cmpopts.EquateEmpty()); diff != "" || err != nil {

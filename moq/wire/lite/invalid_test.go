@@ -75,11 +75,16 @@ func judgeType(known bool) error {
 
 // judgeAnnounce reads an announce stream to its end.
 func judgeAnnounce(r wire.ByteReader, v Version) error {
-	x := NewAnnounceExpander(v)
+	names := map[AnnounceType]string{TypeAnnounceStart: "ANNOUNCE_START", TypeAnnounceUpdate: "ANNOUNCE_UPDATE", TypeAnnounceEnd: "ANNOUNCE_END"}
 	for {
-		if _, err := readExpanded(x, r, v); err == io.EOF {
+		kind, body, err := ReadAnnounce(r, v, nil)
+		if err == io.EOF {
 			return nil
-		} else if err != nil {
+		}
+		if err == nil {
+			_, err = messages[names[kind]].decode(body, v)
+		}
+		if err != nil {
 			return err
 		}
 	}

@@ -67,7 +67,7 @@ var messages = map[string]message{
 		}
 	}, DecodeSetup),
 	"ANNOUNCE_REQUEST": untyped(func(f fields, v Version) AnnounceRequest {
-		return AnnounceRequest{Prefix: f.string("prefix"), ExcludeHop: f.uint("exclude_hop"), Hidden: f.bool("hidden")}
+		return AnnounceRequest{Prefix: f.string("prefix"), ExcludeHop: f.uint("exclude_hop")}
 	}, DecodeAnnounceRequest),
 	"ANNOUNCE_OK": untyped(func(f fields, v Version) AnnounceOK {
 		return AnnounceOK{Hop: f.uint("hop"), Active: f.uint("active")}
@@ -113,7 +113,7 @@ var messages = map[string]message{
 		return SubscribeStart{Group: f.uint("group")}
 	}, DecodeSubscribeStart),
 	"SUBSCRIBE_END": answer(AnswerEnd, func(f fields, v Version) SubscribeEnd {
-		return SubscribeEnd{Group: f.uint("group_exclusive"), Streams: f.uint("streams")}
+		return SubscribeEnd{Group: f.uint("group_exclusive")}
 	}, DecodeSubscribeEnd),
 	"SUBSCRIBE_DROP": answer(AnswerDrop, func(f fields, v Version) SubscribeDrop {
 		return SubscribeDrop{First: f.uint("start"), Last: f.uint("end"), Code: f.uint("error")}
@@ -180,9 +180,6 @@ func buildProbe(f fields, v Version) (m Probe) {
 // input is refused.
 func checkMessage(t *testing.T, row vector, m message) {
 	v, whole := row.version(t), row.bytes(t)
-	if _, ok := row.Fields["path_base"]; ok || row.Fields["hop_base"] != nil {
-		m = compressedMessages[row.Message]
-	}
 	f := fields{t, row.Fields}
 	want := m.build(f, v)
 	if len(f.left) > 0 {
@@ -202,7 +199,7 @@ func checkMessage(t *testing.T, row vector, m message) {
 	if err != nil {
 		t.Fatalf("Decode(%x): %v", body, err)
 	}
-	if diff := cmp.Diff(want, got, cmp.AllowUnexported(compressedStart{}, compressedUpdate{}, compressedPath{}, compressedHops{})); diff != "" {
+	if diff := cmp.Diff(want, got); diff != "" {
 		t.Errorf("Decode(%x): -want +got\n%s", body, diff)
 	}
 	checkCuts(t, m, v, whole, body)

@@ -67,12 +67,3 @@ func TestMaxRequestHoldsEverything(t *testing.T) {
 		t.Errorf("a track name above its bound: %v, want %v", err, wire.ErrTooLarge)
 	}
 }
-
-func TestNoDropOn07(t *testing.T) {
-	defer func() {
-		if recover() == nil {
-			t.Error("a DROP was written on 07, which has none")
-		}
-	}()
-	SubscribeDrop{}.Append(nil, V07WIP)
-}

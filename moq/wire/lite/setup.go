@@ -13,11 +13,13 @@ const (
 	paramPath  = 2
 	paramRole  = 3
 	paramCost  = 4
-	paramHop   = 5
+	paramHop   = 5 // on 07 a routing node's id
+	paramToken = 7 // 07
 
 	paramExtensions  = 0x6d6d00 // ours, with these bits:
 	extensionMetrics = 1
 	extensionObjects = 2
+	extensionDetails = 64
 )
 
 // Setup says what its sender is and can do, SETUP. Both sides send one on a
@@ -29,11 +31,15 @@ type Setup struct {
 	Path string
 	Role Role     // what a client is there for
 	Cost Optional // price of the link for what the receiver pulls over it; absent = 1, used on 06 and later
-	Hop  uint64   // the sender's own hop id; 0 = withheld
+	Hop  uint64   // the sender's own hop id; 0 = withheld. It is not sent on 07, where that offers routes
+	// Token is a client's credential on 07; "" = none.
+	Token string
 	// Metrics asks the receiver to send [AnnounceMetrics], an extension of ours for relays.
 	Metrics bool
 	// Objects says that the sender can carry the objects of MoQ Transport, another such extension.
 	Objects bool
+	// Details says that the sender can carry on 05 and 06 what 07 says about tracks, a third one.
+	Details bool
 }
 
 func (m Setup) extensions() (bits uint64) {
@@ -42,6 +48,9 @@ func (m Setup) extensions() (bits uint64) {
 	}
 	if m.Objects {
 		bits |= extensionObjects
+	}
+	if m.Details {
+		bits |= extensionDetails
 	}
 	return bits
 }
@@ -69,6 +78,11 @@ const (
 // Append appends the framed message, parameters in the order of their ids.
 func (m Setup) Append(b []byte, v Version) []byte {
 	enc := v.Encoding()
+	if v < V07 {
+		m.Token = ""
+	} else {
+		m.Hop, m.Cost.V = 0, max(m.Cost.V, 1) // 07 has no free links
+	}
 	start := len(b)
 	b = enc.AppendVarint(b, m.params())
 	if m.Probe != ProbeNone {
@@ -86,6 +100,9 @@ func (m Setup) Append(b []byte, v Version) []byte {
 	if m.Hop != 0 {
 		b = appendNumberParam(b, enc, paramHop, m.Hop)
 	}
+	if m.Token != "" {
+		b = enc.AppendString(enc.AppendVarint(b, paramToken), m.Token)
+	}
 	if bits := m.extensions(); bits != 0 {
 		b = appendNumberParam(b, enc, paramExtensions, bits)
 	}
@@ -94,7 +111,7 @@ func (m Setup) Append(b []byte, v Version) []byte {
 
 // params returns how many parameters are present.
 func (m Setup) params() (n uint64) {
-	for _, present := range [...]bool{m.Probe != ProbeNone, m.Path != "", m.Role != RoleBoth, m.Cost.OK, m.Hop != 0, m.extensions() != 0} {
+	for _, present := range [...]bool{m.Probe != ProbeNone, m.Path != "", m.Role != RoleBoth, m.Cost.OK, m.Hop != 0, m.Token != "", m.extensions() != 0} {
 		if present {
 			n++
 		}
@@ -146,10 +163,19 @@ func (m *Setup) set(id uint64, value []byte, v Version) error {
 	case paramCost:
 		m.Cost = Some(r.Varint())
 	case paramHop:
-		m.Hop = r.Varint()
+		if v < V07 {
+			m.Hop = r.Varint()
+			break
+		}
+		r = wire.NewReader(wire.Leading64, value)
+		m.Hop, _ = r.Varint(), r.Bool()
+	case paramToken:
+		if token := r.Rest(); v >= V07 {
+			m.Token = string(token)
+		}
 	case paramExtensions:
 		bits := r.Varint()
-		m.Metrics, m.Objects = bits&extensionMetrics != 0, bits&extensionObjects != 0
+		m.Metrics, m.Objects, m.Details = bits&extensionMetrics != 0, bits&extensionObjects != 0, bits&extensionDetails != 0
 	default:
 		return nil
 	}

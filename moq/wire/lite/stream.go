@@ -27,10 +27,12 @@ func (t BidiStream) Append(b []byte, v Version) []byte {
 // stream for which it may not is reset; the session lives.
 func (t BidiStream) In(v Version) bool {
 	switch t {
-	case StreamAnnounce, StreamSubscribe:
+	case StreamSubscribe:
 		return true
+	case StreamAnnounce:
+		return v < V07
 	case StreamFetch:
-		return v.HasFetch()
+		return v.HasFetch() && v < V07
 	case StreamProbe:
 		return v.HasProbe()
 	case StreamGoaway:

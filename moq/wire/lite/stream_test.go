@@ -44,9 +44,9 @@ func TestStreamSince(t *testing.T) {
 	since := map[BidiStream]Version{
 		StreamAnnounce: V01, StreamSubscribe: V01, StreamProbe: V03, StreamGoaway: V04, StreamFetch: V05, StreamTrack: V05,
 	}
-	for v := V01; v <= V07WIP; v++ {
+	for v := V01; v <= V07; v++ {
 		for kind, first := range since {
-			if got, want := kind.In(v), v >= first; got != want {
+			if got, want := kind.In(v), v >= first && (v < V07 || kind != StreamAnnounce && kind != StreamFetch); got != want {
 				t.Errorf("bidi %d on %s: %t, want %t", kind, v, got, want)
 			}
 		}

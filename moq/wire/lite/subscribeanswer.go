@@ -20,14 +20,10 @@ const (
 
 // answers returns the answers of a version by their type on the wire.
 func (v Version) answers() []SubscribeAnswer {
-	switch {
-	case v >= V07WIP:
-		return []SubscribeAnswer{AnswerStart, AnswerEnd}
-	case v >= V05:
+	if v >= V05 {
 		return []SubscribeAnswer{AnswerStart, AnswerEnd, AnswerDrop}
-	default:
-		return []SubscribeAnswer{AnswerOK, AnswerDrop}
 	}
+	return []SubscribeAnswer{AnswerOK, AnswerDrop}
 }
 
 // ReadSubscribeAnswer reads the next answer of a subscribe stream. A type the
@@ -116,8 +112,7 @@ func DecodeSubscribeStart(body []byte, v Version) (m SubscribeStart, err error) 
 // SubscribeEnd says where the track ends, SUBSCRIBE_END. Sent once, as soon as
 // the final sequence is known. 05 and later.
 type SubscribeEnd struct {
-	Group   uint64 // sequence after the last; 0 = nothing was produced
-	Streams uint64 // group streams opened for the subscription; 07
+	Group uint64 // sequence after the last; 0 = nothing was produced
 }
 
 // Append appends the framed message.
@@ -126,9 +121,6 @@ func (m SubscribeEnd) Append(b []byte, v Version) []byte {
 	b = AnswerEnd.appendType(b, v)
 	start := len(b)
 	b = enc.AppendVarint(b, m.Group)
-	if v.hasStreamCount() {
-		b = enc.AppendVarint(b, m.Streams)
-	}
 	return enc.PrefixLength(b, start)
 }
 
@@ -136,13 +128,8 @@ func (m SubscribeEnd) Append(b []byte, v Version) []byte {
 func DecodeSubscribeEnd(body []byte, v Version) (m SubscribeEnd, err error) {
 	r := v.reader(body)
 	m.Group = r.Varint()
-	if v.hasStreamCount() {
-		m.Streams = r.Varint()
-	}
 	return m, finish(&r, "SUBSCRIBE_END")
 }
-
-func (v Version) hasStreamCount() bool { return v >= V07WIP }
 
 // SubscribeDrop accounts for groups that will not be served, SUBSCRIBE_DROP. 03 to 06.
 type SubscribeDrop struct {

@@ -118,7 +118,6 @@ func TestVectors(t *testing.T) {
 		"bidi-stream-type":            checkBidiStream,
 		"uni-stream-type":             checkUniStream,
 		"uni-stream GROUP+FRAMEs+FIN": checkGroupStream,
-		"announce-stream-compressed":  checkCompressedStream,
 		"CLIENT_SETUP":                checkClientSetup,
 		"SERVER_SETUP":                checkServerSetup,
 		"DATAGRAM":                    checkDatagram,

@@ -20,7 +20,7 @@ const (
 	V05
 	V06WIP // the draft of 06 that browsers and older relays know; not 06
 	V06
-	V07WIP
+	V07 // most of its messages are in package lite07
 )
 
 // versions holds what is fixed for each version, by Version.
@@ -36,13 +36,13 @@ var versions = [...]struct {
 	V05:    {"moq-lite-05", "moq-lite-05", 0xff0dad05},
 	V06WIP: {"moq-lite-06-wip", "moq-lite-06-wip", 0xff0dad06},
 	V06:    {"moq-lite-06", "moq-lite-06", 0xff0dad06},
-	V07WIP: {"moq-lite-07-wip", "moq-lite-07-wip", 0xff0dad07},
+	V07:    {"moq-lite-07", "moq-lite-07", 0xff0dad07},
 }
 
 // ParseVersion returns the version of that name, such as "moq-lite-05". From 03
 // on the name is also the ALPN.
 func ParseVersion(name string) (Version, error) {
-	for v := V01; v <= V07WIP; v++ {
+	for v := V01; v <= V07; v++ {
 		if versions[v].name == name {
 			return v, nil
 		}
@@ -79,13 +79,13 @@ func (v Version) Code() uint64 {
 
 // Encoding returns how the version writes its varints.
 func (v Version) Encoding() wire.Encoding {
-	if v >= V07WIP {
+	if v >= V07 {
 		return wire.Leading
 	}
 	return wire.QUIC
 }
 
-func (v Version) valid() bool { return V01 <= v && v <= V07WIP }
+func (v Version) valid() bool { return V01 <= v && v <= V07 }
 
 // reader returns a Reader over the body of one message of this version.
 func (v Version) reader(body []byte) wire.Reader {

@@ -21,7 +21,7 @@ func TestVersionNames(t *testing.T) {
 		{V05, "moq-lite-05", "moq-lite-05", 0xff0dad05, wire.QUIC},
 		{V06WIP, "moq-lite-06-wip", "moq-lite-06-wip", 0xff0dad06, wire.QUIC},
 		{V06, "moq-lite-06", "moq-lite-06", 0xff0dad06, wire.QUIC},
-		{V07WIP, "moq-lite-07-wip", "moq-lite-07-wip", 0xff0dad07, wire.Leading},
+		{V07, "moq-lite-07", "moq-lite-07", 0xff0dad07, wire.Leading},
 	}
 	for _, tt := range tests {
 		if tt.v.String() != tt.name || tt.v.ALPN() != tt.alpn || tt.v.Code() != tt.code || tt.v.Encoding() != tt.enc {
@@ -35,12 +35,12 @@ func TestVersionNames(t *testing.T) {
 }
 
 func TestNoVersion(t *testing.T) {
-	for _, name := range []string{"", "moql", "moq-lite-07", "moq-lite-6"} {
+	for _, name := range []string{"", "moql", "moq-lite-07-wip", "moq-lite-6"} {
 		if v, err := ParseVersion(name); !errors.Is(err, wire.ErrValue) {
 			t.Errorf("ParseVersion(%q) = %s, %v, want %v", name, v, err, wire.ErrValue)
 		}
 	}
-	for _, v := range []Version{0, V07WIP + 1} {
+	for _, v := range []Version{0, V07 + 1} {
 		if v.ALPN() != "" || v.Code() != 0 || v.String() == "" {
 			t.Errorf("version %d: ALPN %q, code %x, name %q", v, v.ALPN(), v.Code(), v.String())
 		}
@@ -52,7 +52,7 @@ func TestFeatures(t *testing.T) {
 	tests := []struct {
 		name string
 		has  func(Version) bool
-		want string // 01 02 03 04 05 06-wip 06 07-wip
+		want string // 01 02 03 04 05 06-wip 06 07
 	}{
 		{"ANNOUNCE_INIT", Version.HasAnnounceInit, "yy------"},
 		{"SUBSCRIBE_UPDATE", Version.HasSubscribeUpdate, "--yyyyyy"},
@@ -72,13 +72,11 @@ func TestFeatures(t *testing.T) {
 		{"warm and cold", Version.hasTwoCosts, "------yy"},
 		{"frame bounds", Version.HasFrameBounds, "------yy"},
 		{"hidden", Version.HasHidden, "-------y"},
-		{"compression", Version.HasCompression, "-------y"},
-		{"streams in END", Version.hasStreamCount, "-------y"},
 		{"ordered", Version.hasOrdered, "--yyyy--"},
 	}
 	for _, tt := range tests {
 		var got []byte
-		for v := V01; v <= V07WIP; v++ {
+		for v := V01; v <= V07; v++ {
 			got = append(got, map[bool]byte{true: 'y', false: '-'}[tt.has(v)])
 		}
 		if string(got) != tt.want {

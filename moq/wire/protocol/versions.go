@@ -17,7 +17,11 @@ type Versions struct {
 	Moqt []moqt.Version
 }
 
-// Finished are the versions offered by default.
+// Accepted are the versions that a server offers by default.
+var Accepted = Versions{Lite: append([]lite.Version{lite.V07}, Finished.Lite...), Moqt: Finished.Moqt}
+
+// Finished are the versions that a client offers by default. They lack moq-lite-07, which has no routes between our relays, and
+// timestamps only for tracks that are numbered by time.
 var Finished = Versions{
 	Lite: []lite.Version{lite.V06, lite.V05, lite.V04, lite.V03, lite.V02, lite.V01},
 	Moqt: []moqt.Version{

@@ -203,7 +203,7 @@ var (
 func (c collector) collectSessions(ch chan<- prometheus.Metric) {
 	byTransport := map[string]int{"quic": 0, "webtransport": 0, "websocket": 0, "tls": 0, "tcp": 0, "unix": 0}
 	byProtocol := make(map[string]int)
-	for v := lite.V01; v <= lite.V07WIP; v++ {
+	for v := lite.V01; v <= lite.V07; v++ {
 		byProtocol[v.String()] = 0
 	}
 	for v := moqt.Draft14; v <= moqt.Draft22; v++ {

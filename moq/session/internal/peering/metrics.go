@@ -6,6 +6,7 @@ import (
 	"github.com/moqmesh/moqmesh/internal/route"
 	"github.com/moqmesh/moqmesh/moq"
 	"github.com/moqmesh/moqmesh/moq/wire"
+	"github.com/moqmesh/moqmesh/moq/wire/lite07"
 )
 
 // Flags of encoded metrics. The format is the same in both protocols, see docs/reference/protocols.md.
@@ -18,6 +19,8 @@ const (
 	flagPays
 	flagSendPrice
 	flagBegan
+	flagIdentity
+	flagMinted
 )
 
 // EncodeMetrics returns the metrics of an offer with its cold cost, or nil if it has none.
@@ -29,6 +32,7 @@ func EncodeMetrics(c route.Choice) []byte {
 	flags := flagIf(m.Fallback, flagFallback) | flagIf(m.Partial, flagPartial) | flagIf(m.Working, flagWorking) |
 		flagIf(m.Cheapest != nil, flagCheapest) | flagIf(m.Viewed, flagViewed) |
 		flagIf(m.Pays.Set, flagPays) | flagIf(m.SendPrice.Set, flagSendPrice) | flagIf(m.Began > 0, flagBegan)
+	flags |= flagIf(m.Identity != nil, flagIdentity) | flagIf(m.Identity != nil && m.Identity.Minted, flagMinted)
 	numbers := []uint64{flags, c.Cold, m.Price, m.Marginal, uint64(m.Unshared), m.Height, uint64(m.Free)}
 	if m.Cheapest != nil {
 		numbers = append(append(numbers, uint64(len(m.Cheapest))), route.NarrowHops(m.Cheapest)...)
@@ -45,6 +49,9 @@ func EncodeMetrics(c route.Choice) []byte {
 	var b []byte
 	for _, n := range numbers {
 		b = wire.AppendVarint(b, min(n, wire.MaxVarint))
+	}
+	if id := m.Identity; id != nil {
+		b = wire.QUIC.AppendString(wire.AppendVarint(b, min(id.Epoch, wire.MaxVarint)), id.Text)
 	}
 	return b
 }
@@ -84,6 +91,11 @@ func withMetrics(to route.Route, encoded []byte) (route.Route, error) {
 	}
 	if flags&flagBegan != 0 {
 		m.Began = int64(r.Varint())
+	}
+	if flags&flagIdentity != 0 {
+		if id := (route.Identity{Epoch: r.Varint(), Text: r.String(lite07.MaxIdentity), Minted: flags&flagMinted != 0}); id.Text != "" {
+			m.Identity = &id
+		}
 	}
 	if err := r.Err(); err != nil {
 		return to, fmt.Errorf("route metrics: %w", err)

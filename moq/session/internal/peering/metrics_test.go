@@ -22,7 +22,11 @@ func TestMetricsOnTheWire(t *testing.T) {
 	sample.Pays, sample.SendPrice = route.PriceOf(15), route.PriceOf(0)
 	dated := sample
 	dated.Began = 1 << 40
-	for want, encoded := range map[*route.Metrics][]byte{&older: olderMetrics, &sample: sampleMetrics, &dated: datedMetrics} {
+	named := dated
+	named.Identity = &route.Identity{Text: "id", Minted: true, Epoch: 3}
+	namedMetrics := append(bytes.Clone(datedMetrics), 3, 2, 'i', 'd')
+	namedMetrics[0] |= 0x03
+	for want, encoded := range map[*route.Metrics][]byte{&older: olderMetrics, &sample: sampleMetrics, &dated: datedMetrics, &named: namedMetrics} {
 		if got := EncodeMetrics(route.Choice{Cold: 1011, Metrics: want}); !bytes.Equal(got, encoded) {
 			t.Errorf("encoded as % x, want % x", got, encoded)
 		}
@@ -34,7 +38,7 @@ func TestMetricsOnTheWire(t *testing.T) {
 		}
 	}
 	later := append(bytes.Clone(sampleMetrics), 7, 7)
-	later[0] |= 0x01
+	later[0] |= 0x04
 	wantMetrics(t, later, &sample)
 }
 

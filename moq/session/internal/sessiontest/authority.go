@@ -52,3 +52,11 @@ func (a *Authority) Present(_ context.Context, p renewal.Presentation) (replaced
 
 // Expires implements [renewal.Authority].
 func (a *Authority) Expires() time.Time { return *a.expires.Load() }
+
+// Patterns implements [renewal.Authority].
+func (a *Authority) Patterns() (publish, subscribe []string) {
+	if a.denied.Load() {
+		return nil, nil
+	}
+	return []string{Camera}, []string{"room/*", "lobby/a*/**"}
+}
