@@ -43,6 +43,7 @@ type trackManifest struct {
 	Priority  uint8    `json:"priority"`
 	MaxAge    int64    `json:"max_age_ns"`
 	Timescale uint64   `json:"timescale"`
+	Timed     bool     `json:"numbered_by_time,omitempty"`
 	Ended     bool     `json:"ended"`
 	Formats   []Format `json:"formats,omitempty"`
 	Gaps      []Gap    `json:"gaps,omitempty"`

@@ -256,7 +256,8 @@ func (r *Run) Record(name string, info moq.TrackInfo) (*Writer, error) {
 	case len(r.Tracks()) >= MaxTracks:
 		return nil, fmt.Errorf("the run has %d tracks already", MaxTracks)
 	default:
-		t = r.newTrack(r.key+"/"+folder(name), name, trackManifest{Priority: info.Priority, MaxAge: int64(info.MaxAge), Timescale: info.Timescale})
+		state := trackManifest{Priority: info.Priority, MaxAge: int64(info.MaxAge), Timescale: info.Timescale, Timed: info.NumberedByTime}
+		t = r.newTrack(r.key+"/"+folder(name), name, state)
 		t.file.dirty.Store(true)
 		if err := r.store.files.makeFolder(t.key); err != nil {
 			return nil, r.store.writeFailed(err)

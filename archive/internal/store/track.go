@@ -45,9 +45,9 @@ type Track struct {
 
 func (r *Run) newTrack(key, name string, state trackManifest) *Track {
 	state.Name = escape(name)
+	info := moq.TrackInfo{Priority: state.Priority, MaxAge: time.Duration(state.MaxAge), Timescale: max(state.Timescale, 1), NumberedByTime: state.Timed}
 	return &Track{
-		Name: name, Info: moq.TrackInfo{Priority: state.Priority, MaxAge: time.Duration(state.MaxAge), Timescale: max(state.Timescale, 1)},
-		run: r, key: key, file: manifest{key: key + "/" + trackFile, run: r, saving: newLock()}, state: state, pending: make(map[uint64]struct{}),
+		Name: name, Info: info, run: r, key: key, file: manifest{key: key + "/" + trackFile, run: r, saving: newLock()}, state: state, pending: make(map[uint64]struct{}),
 	}
 }
 
