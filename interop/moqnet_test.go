@@ -39,7 +39,7 @@ type moqNetVersion struct {
 
 var moqNetVersions = []moqNetVersion{
 	{name: "moq-lite-06", vague: true},
-	{name: "moq-lite-07", timed: true},
+	moqNet07,
 	{name: "moq-transport-22", timed: true},
 }
 
@@ -52,6 +52,8 @@ const moqNetBudget = 10 * time.Second
 // moqNetEvent is a line that the client prints.
 type moqNetEvent struct {
 	Event, Error string
+	Identity     string // of an announcement
+	End          uint64 // of a group
 	moqNetFrame
 	Timestamp, Timescale uint64
 	Delay                int64 `json:"delay_us"`
@@ -101,7 +103,7 @@ func (l *moqNetLog) addFrame(track string, group, timescale uint64, f model.Fram
 	sum := fnv.New32a()
 	sum.Write(f.Payload)
 	sent, _ := strconv.ParseInt(string(f.Payload[:min(len(f.Payload), 16)]), 10, 64)
-	l.add(moqNetEvent{"frame", "", moqNetFrame{track, group, len(f.Payload), sum.Sum32()}, f.Timestamp, timescale, time.Now().UnixMicro() - sent})
+	l.add(moqNetEvent{"frame", "", "", 0, moqNetFrame{track, group, len(f.Payload), sum.Sum32()}, f.Timestamp, timescale, time.Now().UnixMicro() - sent})
 }
 
 // find returns the events of a kind; track "" = of any.
