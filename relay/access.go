@@ -20,6 +20,7 @@ func (r *Relay) access(g auth.Grant, setup lite.Setup) session.Access {
 		NoPublish:     len(g.Publish) == 0 || setup.Role == lite.RoleSubscriber,
 		NoSubscribe:   len(g.Subscribe) == 0 || setup.Role == lite.RolePublisher,
 		Peer:          g.Peer,
+		Upstream:      g.Upstream,
 		Subscriptions: &r.sessions.Subscriptions,
 	}
 	if c := g.Credential(); !c.LiveSince().IsZero() { // a renewal has the same

@@ -161,6 +161,7 @@ func (r *Relay) runSession(ctx context.Context, s *sessions.Session, j *joining)
 		defer s.EndIdle(e)()
 		access.Reads = s.Reads(e)
 	}
+	defer explainExactPaths(s, j, &access)()
 	defer r.measureViewer(s, &j.delivered)()
 	metered := r.usage.Session(s.Usage)
 	err = e.Run(ctx, r.cluster.Restrict(access, s.ID, j.setup.Hop))

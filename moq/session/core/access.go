@@ -31,6 +31,8 @@ type Access struct {
 	Reads func() bool
 	// Peer marks a relay of our cluster: its routes count as forwarded, and it sees hidden names.
 	Peer bool
+	// Upstream has the effect of Config.Upstream.
+	Upstream bool
 	// Watched marks a relay that we only watch, without being part of its mesh: outdated routes do
 	// not come back from there.
 	Watched bool

@@ -275,7 +275,10 @@ func (p *Peer) Key(path string, b *moq.Broadcast, suffix, name string) moq.Track
 // Reader identifies the peer when it looks up routes. id is its hop id, or 0. allow reports which
 // absolute paths it may see.
 func (p *Peer) Reader(id uint64, allow func(path string) bool) moq.Reader {
-	return moq.Reader{ID: cmp.Or(id, p.Config.AssignedID), MaxHops: p.Limits.MaxHops, Hidden: p.Access.Peer, Allow: allow, Upstream: p.Config.Upstream}
+	return moq.Reader{
+		ID: cmp.Or(id, p.Config.AssignedID), MaxHops: p.Limits.MaxHops, Hidden: p.Access.Peer, Allow: allow,
+		Upstream: p.Config.Upstream || p.Access.Upstream,
+	}
 }
 
 // CountSent counts bytes of control messages.
