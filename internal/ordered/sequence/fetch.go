@@ -30,11 +30,15 @@ func (q *Queue[T]) Fetch(now time.Time) (_ *Slot[T], next time.Time) {
 	if !q.Policy.Unordered {
 		candidates = slices.All(q.slots)
 	}
+	holes, unused := 0, uint64(0) // the declared slots so far, and their numbers
 	for i, s := range candidates {
-		if !q.Policy.Unordered && i >= q.Policy.Fetches+maxRefusals {
+		if !q.Policy.Unordered && i-holes >= q.Policy.Fetches+maxRefusals {
 			break
 		}
-		if !q.wantsFetch(s) || !q.Policy.Unordered && !s.fromTop && !q.withinReach(s) {
+		if s.declared {
+			holes, unused = holes+1, unused+s.last-s.first+1
+		}
+		if !q.wantsFetch(s) || !q.Policy.Unordered && !s.fromTop && !q.withinReach(s, unused) {
 			continue
 		}
 		q.judge(now, s)
@@ -51,16 +55,16 @@ func (q *Queue[T]) Fetch(now time.Time) (_ *Slot[T], next time.Time) {
 	return nil, next
 }
 
-// withinReach reports whether an ordered reader needs a slot soon.
-func (q *Queue[T]) withinReach(s *Slot[T]) bool {
-	return s.first-q.slots[0].first < uint64(q.Policy.Fetches)
+// withinReach reports whether an ordered reader needs a slot soon, before which so many numbers are unused.
+func (q *Queue[T]) withinReach(s *Slot[T], unused uint64) bool {
+	return s.first-q.slots[0].first-unused < uint64(q.Policy.Fetches)
 }
 
 // busy counts the fetches that run. An ordered reader does not count those that only wait for their turn.
 func (q *Queue[T]) busy() (n int) {
 	slots := q.slots
 	if !q.Policy.Unordered {
-		slots = slots[:min(len(slots), 3*q.Policy.Fetches+2*maxRefusals)]
+		slots = slots[:min(len(slots), 2*(3*q.Policy.Fetches+2*maxRefusals))]
 	}
 	for _, s := range slots {
 		if s.state == fetching || q.Policy.Unordered && s.state == here && s.fetched {

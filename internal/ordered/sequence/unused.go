@@ -16,7 +16,7 @@ func declaredSlot[T any](first, last uint64, since time.Time) *Slot[T] {
 func (q *Queue[T]) Declare(unused Declarations) {
 	for i := 0; i < len(q.slots); i++ {
 		s := q.slots[i]
-		if s.state != absent || s.declared || s.reason != Missing && s.reason != Unused {
+		if s.state != absent || s.declared || s.frame > 0 && s.reason != Missing || s.reason == Expired {
 			continue
 		}
 		first, last, ok := unused(s.first)
@@ -45,6 +45,9 @@ func (s *Slot[T]) remainder(first, last uint64) *Slot[T] {
 	}
 	if !s.doubtful {
 		part.judged, part.certain = true, true
+	}
+	if s.refusals > 0 || s.fromTop { // the numbers that were tried may have been unused
+		part.refused, part.fromTop, part.refusals = false, false, 0
 	}
 	return part
 }

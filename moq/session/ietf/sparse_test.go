@@ -7,6 +7,7 @@ import (
 	"testing/synctest"
 	"time"
 
+	"github.com/moqmesh/moqmesh/internal/test/testnumbers"
 	"github.com/moqmesh/moqmesh/moq"
 	"github.com/moqmesh/moqmesh/moq/session/internal/sessiontest"
 	"github.com/moqmesh/moqmesh/moq/wire/lite"
@@ -133,5 +134,24 @@ func TestTrackThatIsNumberedByTime(t *testing.T) {
 			sent[i].endsGroup = true
 		}
 		sameObjects(t, "the viewer", viewer.objects(), sent)
+	})
+}
+
+// A reader names a group before the start of the relay's subscription. The relay fetches that, and the one below the declared hole.
+func TestEarlierGroupsOfASparseTrack(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		m := newMesh(t, moqt.Draft22.ALPN(), lite.V05.ALPN())
+		w, numbers := m.create(t), testnumbers.ByTime()
+		for i := range uint64(3) {
+			check(t, w.WriteGroup(numbers.Declare(w, i), moq.Frame{Timestamp: i, Payload: fmt.Append(nil, i)}))
+		}
+		m.relay.subscribe(t, moq.SubscribeOptions{MaxAge: time.Minute, Start: moq.Start{NoEarlier: true}})
+		time.Sleep(time.Second)
+		sub := m.relay.subscribe(t, moq.SubscribeOptions{MaxAge: time.Minute, Start: moq.Start{Kind: moq.StartAt}})
+		time.Sleep(time.Second)
+		got := groups(t, sub)
+		if slices.Sort(got); !slices.Equal(got, []string{"0", "1", "2"}) {
+			t.Errorf("the reader gets the groups %q", got)
+		}
 	})
 }

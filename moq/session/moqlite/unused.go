@@ -17,6 +17,9 @@ const (
 	// codeUnused takes the place of the code 0 when one of our clients publishes, since its SETUP does not tell it from others.
 	codeUnused core.StreamCode = 64 + 204 // after HTTP
 
+	// maxDeclared is how many bytes of answers can wait before no more declarations are added: enough for a burst of 500 groups.
+	maxDeclared = 8 << 10
+
 	// No publisher lets hugeDrop groups go stale at once.
 	hugeDrop = 1 << 16
 	// Nor does one that counts by one drop wideDrops ranges of wideDrop groups, while fewer than one in adjacentShare of the
@@ -32,7 +35,7 @@ func (v *served) Declare(r moq.GroupRange) bool {
 	if v.s.v < lite.V05 {
 		return true
 	}
-	if len(v.answers) >= maxAnswers {
+	if len(v.answers) >= maxDeclared {
 		return false
 	}
 	m := lite.SubscribeDrop{First: r.First, Last: r.Last}
@@ -109,7 +112,7 @@ func (c *pull) arrive(sequence uint64) {
 	}
 	c.mu.Lock()
 	leap := sequence - min(c.drops.last, sequence)
-	expected := c.drops.groups > 0 && !c.drops.overdue && (leap > hugeDrop || leap > wideDrop && t.HasUnused())
+	expected := c.drops.groups > 0 && !c.drops.overdue && (leap > hugeDrop || leap > 1 && t.HasUnused())
 	c.drops.arrive(sequence)
 	c.mu.Unlock()
 	if !expected || c.s.v < lite.V05 || known() {

@@ -39,14 +39,18 @@ func (k *Intake[S]) missing(named moq.Limit) (from, first uint64, ok bool) {
 		return 0, 0, false
 	}
 	k.earlier = true
-	return max(named.V, k.lowest-min(k.lowest, mostEarlier)), k.lowest, true
+	return named.V, k.lowest, true
 }
 
 // fetchEarlier starts with the group that the reader needs next, and continues with the newest
 // ones. Groups are requested one by one, so that a relay that lacks one can request it from the
 // next.
 func fetchEarlier(ctx context.Context, w *moq.TrackWriter, from, first uint64, fetch func(*moq.GroupWriter) error, breakOff func(Breakable, error) (cut bool)) {
-	for sequence, absent := from, 0; absent < mostAbsent; {
+	sparse := w.Track().HasUnused()
+	if !sparse {
+		from = max(from, first-min(first, mostEarlier))
+	}
+	for sequence, absent, n := from, 0, 0; absent < mostAbsent && n < mostEarlier; n++ {
 		now, _ := w.Demand()
 		if now.Subscribers == 0 {
 			return
@@ -65,9 +69,15 @@ func fetchEarlier(ctx context.Context, w *moq.TrackWriter, from, first uint64, f
 		if sequence == from {
 			sequence = first
 		}
-		if sequence--; sequence == from {
+		// Where nothing is declared below a group of a sparse track, the number of the one before is anybody's guess.
+		unused, declared := w.Track().UnusedAt(sequence - 1)
+		if declared {
+			sequence = unused.First
+		}
+		if sequence <= from+1 || sparse && !declared {
 			return
 		}
+		sequence--
 	}
 }
 
