@@ -112,7 +112,8 @@ export class Group {
 
 /** A subscription: read its groups with `for await`, as they come; of those that wait, the lowest comes first. A page that
  * falls behind loses the groups that are older than maxAge. The loop ends when the track is complete, and throws an error
- * with the name BrokenTrackError if the track or its session breaks off. To leave the loop is to unsubscribe. */
+ * with the name BrokenTrackError if the track or its session breaks off, or NotSupportedError at a group number from 2^53 on.
+ * To leave the loop is to unsubscribe. */
 export class Track {
   /** One past the last group; null until the relay has said so. @type {number | null} */
   groupEnd = null;
@@ -155,6 +156,10 @@ export class Track {
 
   /** For the session: a group has come. @param {Group} group */
   push(group) {
+    if (!this.#over && !Number.isSafeInteger(group.sequence)) {
+      this.end();
+      this.#failure = Object.assign(new Error("the track has group numbers from 2^53 on, which JavaScript cannot tell apart"), { name: "NotSupportedError" });
+    }
     if (this.#over) return group.close();
     this.#queue.push(performance.now(), group);
     if (++this.#arrived >= this.#expected) this.end();

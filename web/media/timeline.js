@@ -12,6 +12,9 @@ const RECENT = 256, ADJACENT = 4;
 /** An archive lists at least every WIDEST-th group of a track that has three million, or ten weeks of video. */
 const WIDEST = 64;
 
+/** A timeline with fewer entries lists every group. An archive thins it out beyond 100,000, less those that were not on the air. */
+const COMPLETE = 10_000;
+
 /** @typedef {{ time: number, group: number }} Entry */
 
 export class Timeline {
@@ -78,6 +81,12 @@ export class Timeline {
   /** The lowest number from one on that is worth fetching. @param {number} group */
   from(group) {
     return this.#sparse ? this.after(group - 1) ?? group : group;
+  }
+
+  /** Whether a number is among older groups of which some may not be listed, and whose numbers cannot be guessed.
+   * @param {number} group */
+  obscures(group) {
+    return this.#sparse && this.#entries.length >= COMPLETE && group < this.#entries[this.#entries.length - RECENT].group && !this.lists(group);
   }
 
   /** How long a group lasts on average. */

@@ -2,6 +2,7 @@
 // in milliseconds.
 
 import { Download } from "../abr/download.js";
+import { readGroups } from "./recordedgroups.js";
 import { samplesOf } from "./samples.js";
 
 /** How far it fetches ahead, and as how many groups at least and at most. */
@@ -46,6 +47,7 @@ export class TrackReader {
   #groups = /** @type {FetchedGroup[]} */ ([]);
   #next = /** @type {number | null} */ (null); // the group to fetch next; null = not looked up yet
   #searching = false;
+  #listing = { first: 0, last: -1, groups: /** @type {number[]} */ ([]) }; // the archive's, where the timeline does not tell
   #begun = false; // a group has arrived whole
   #heard = { sequence: -1, at: 0 }; // the last frame of the highest group, and when it came
   #over = new AbortController(); // of the search
@@ -159,8 +161,8 @@ export class TrackReader {
     this.#next ??= Math.max(this.#timeline.groupAt(this.#time), this.track.firstGroup);
     const most = Math.min(Math.max(Math.ceil(AHEAD / step), FEWEST), MOST);
     while (this.#groups.length < (!this.#begun && step >= ALONE ? 1 : most) && this.#next <= this.#lastGroup && !this.#busy) {
-      this.#next = this.#timeline.from(this.#next);
-      if (this.#next > this.#lastGroup) return;
+      this.#next = this.#from(this.#next);
+      if (this.#searching || this.#next > this.#lastGroup) return;
       /** @type {FetchedGroup} */
       const group = {
         sequence: this.#next++, state: "open", frames: [], unmeasured: [], from: NaN, arrived: 0, had: 0, repeated: 0, quit: new AbortController(),
@@ -169,6 +171,38 @@ export class TrackReader {
       this.#recall(group);
       if (group.state === "open") this.#fetch(group, group.quit.signal);
     }
+  }
+
+  /** The lowest number from one on that is worth fetching. It begins a search if the archive has to tell. @param {number} number
+   * @returns {number} */
+  #from(number) {
+    const listed = this.#timeline.from(number), { first, last, groups } = this.#listing;
+    if (!this.#timeline.obscures(number)) return listed;
+    if (first <= number && number <= last) return groups.find((group) => group >= number) ?? this.#from(Math.min(last + 1, listed));
+    this.#list(number, listed);
+    return number;
+  }
+
+  /** Fetches the archive's listing around a number. Without one, the track goes on at the next group of the timeline.
+   * @param {number} first @param {number} listed that group */
+  async #list(first, listed) {
+    const { signal } = this.#over, rendition = { ...this.track.rendition, name: `${this.track.rendition.name}.recorded-groups` };
+    this.#searching = true;
+    this.#listing = { first, last: listed - 1, groups: [] };
+    for (let attempts = 0; attempts < ATTEMPTS && !signal.aborted; attempts++) {
+      try {
+        for await (const payload of this.#replay.fetch({ ...this.track, rendition }, { sequence: first }, signal, () => {})) {
+          const { groups, last } = readGroups(payload);
+          if (last >= first) this.#listing = { first, last, groups };
+        }
+        break;
+      } catch (err) {
+        if (/** @type {Error} */ (err).name === "NotFoundError") break;
+        await this.#clock.sleep(PAUSE, signal);
+      }
+    }
+    this.#searching = false;
+    if (!this.#closed) this.#came(0);
   }
 
   /** Fills a group with the frames that have come live. @param {FetchedGroup} group */

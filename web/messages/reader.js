@@ -207,9 +207,10 @@ export class MessageReader {
       await Promise.race([feed.run(start, progress), aborted]);
       await aborted;
     } catch (err) {
-      const { message, cause } = /** @type {Error & { cause?: { streamErrorCode?: number } }} */ (err);
+      const { name, message, cause } = /** @type {Error & { cause?: { streamErrorCode?: number } }} */ (err);
       const absent = cause?.streamErrorCode === NOT_FOUND && !this.#found && !feed.heard;
       if (absent) this.fail(Object.assign(new Error(message, { cause }), { name: "NotFoundError" }));
+      if (name === "NotSupportedError") this.fail(/** @type {Error} */ (err));
     }
     clearTimeout(timer);
     if (flowing && !order.complete) {

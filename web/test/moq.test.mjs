@@ -255,6 +255,15 @@ test("a track that breaks off throws, after the groups that have arrived", async
   }
 });
 
+test("a group number that JavaScript would round is refused", async () => {
+  const { transport, track } = await subscribed(), got = [];
+  transport.group(groupOf(Number.MAX_SAFE_INTEGER, [0]));
+  await calm();
+  transport.group(groupOf(2n ** 53n, [0]));
+  await assert.rejects(sequencesOf(track, got), { name: "NotSupportedError", message: /2\^53/ });
+  assert.deepEqual(got, [Number.MAX_SAFE_INTEGER]);
+});
+
 test("a track that is not there", async () => {
   const transport = new FakeTransport();
   const subscribing = new Session(transport).subscribe("room", "video");

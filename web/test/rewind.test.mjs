@@ -74,15 +74,15 @@ class FakeLine {
 /** A relay with one run. tracks: the first and last group of each; lost: groups that are not listed; deleted: those that
  * still are; open: the group of a track that does not end; interval: how long a group lasts; edge: the
  * timestamp of the newest frame when the clock began; earlier: by track, each former codec and the group that follows it; stride: how
- * far apart the numbers are that the groups have for a player. */
+ * far apart the numbers are that the groups have for a player; listed: which groups the timeline has. */
 class FakeSession {
   fetched = [];
   broken = false;
   names = feed([{ name: "r1.hang", live: true }]);
 
   constructor(clock, { tracks = { video: [0, 99], audio: [0, 99] }, ended = true, lost = () => false, deleted = () => false, skew = 0,
-    broadcast = "cam", open = "", line = null, interval = GROUP, edge = Infinity, earlier = {}, stride = 1 }) {
-    Object.assign(this, { stride, earlier, clock, tracks, ended, lost, deleted, skew, broadcast, open, line, interval, edge });
+    broadcast = "cam", open = "", line = null, interval = GROUP, edge = Infinity, earlier = {}, stride = 1, listed = () => true }) {
+    Object.assign(this, { stride, listed, earlier, clock, tracks, ended, lost, deleted, skew, broadcast, open, line, interval, edge });
   }
 
   announced(prefix) {
@@ -114,7 +114,7 @@ class FakeSession {
     assert.match(path, new RegExp(`^${this.broadcast}/\\.rewind/r\\d(_\\w+)?\\.hang$`));
     if (name === "catalog.json") return this.catalogs = feed([feed([this.catalog], { sequence: 0 })]);
     if (start !== undefined) return feed([feed([], { sequence: this.#groups(name).find((n) => n >= start && !this.deleted(n)) })]);
-    return feed([feed([json(this.#groups(name.replace(".timeline", "")).map((n) => [ZERO + n * this.interval, [n * this.stride, 0], 0]))], { sequence: 0 })]);
+    return feed([feed([json(this.#groups(name.replace(".timeline", "")).filter(this.listed).map((n) => [ZERO + n * this.interval, [n * this.stride, 0], 0]))], { sequence: 0 })]);
   }
 
   async *#frames(name, sequence, signal) {
@@ -125,7 +125,18 @@ class FakeSession {
     if (this.open === `${name} ${sequence}`) await new Promise((_, fail) => { signal.addEventListener("abort", fail); });
   }
 
+  /** A listing from a number on, of the next four groups. */
+  async *#listing(name, number) {
+    const leb128 = (n) => (n < 128 ? [n] : [(n % 128) + 128, ...leb128(Math.floor(n / 128))]), bytes = leb128(number);
+    for (const group of this.#groups(name).map((n) => n * this.stride).filter((n) => n >= number).slice(0, 4)) {
+      bytes.push(...(group > number ? [2, ...leb128(group - number - 1)] : []), 0, 0);
+      number = group + 1;
+    }
+    yield { payload: new Uint8Array(bytes) };
+  }
+
   async fetch(path, name, number, { signal }) {
+    if (name.endsWith(".recorded-groups")) return this.#listing(name.split(".")[0], number);
     const sequence = number / this.stride;
     assert.ok(path.startsWith(`${this.broadcast}/`));
     this.fetched.push(`${name} ${sequence}`);
@@ -879,6 +890,15 @@ test("groups that are numbered by their time play as consecutive ones do", async
     played.push([session.fetched, engine.earlier, engine.got]);
   }
   assert.deepEqual(played[1], played[0]);
+});
+
+test("such groups all play where a long timeline lists only some", async () => {
+  const tracks = { video: [0, 30_000], audio: [0, 30_000] }, lost = (n) => n === 31;
+  const { rewind, session, engine, pass } = await watching({ tracks, lost, stride: 2_000_000, listed: (n) => n % 3 === 0 || n > 29_000 });
+  rewind.seek(48);
+  await pass(25_000);
+  assert.deepEqual(engine.got.video.filter((time) => time < 70), [...steps(48, 61.75), ...steps(64, 69.75)]);
+  assert.ok(session.fetched.every((what) => /^\w+ \d+$/.test(what) && !what.endsWith(" 31")), "it fetches a number without a group");
 });
 
 test("a position has words", () => {

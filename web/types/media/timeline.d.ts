@@ -27,6 +27,9 @@ export declare class Timeline {
     afterHole(group: number): number;
     /** The lowest number from one on that is worth fetching. @param {number} group */
     from(group: number): number;
+    /** Whether a number is among older groups of which some may not be listed, and whose numbers cannot be guessed.
+     * @param {number} group */
+    obscures(group: number): boolean;
     /** How long a group lasts on average. */
     get step(): number;
 }
