@@ -51,7 +51,7 @@ func TestUnusedNumbersReachEveryViewer(t *testing.T) {
 	for seed := range testtool.Rounds(2, 10, 200) {
 		t.Run(fmt.Sprint(seed), func(t *testing.T) {
 			synctest.Test(t, func(t *testing.T) {
-				numbering := testnumbers.Of(seed/2*3 + seed%2) // never consecutive
+				numbering := testnumbers.SparseOf(seed)
 				numbers := numbering.Numbers(120)
 				m := simmesh.Prepare(t, 10*time.Millisecond, "b-a", "c-b")
 				protocols[seed%len(protocols)](m)

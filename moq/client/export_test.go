@@ -1,6 +1,9 @@
 package client
 
-import "github.com/moqmesh/moqmesh/moq/transport"
+import (
+	"github.com/moqmesh/moqmesh/internal/test/testnumbers"
+	"github.com/moqmesh/moqmesh/moq/transport"
+)
 
 // Over makes a client dial on a simulated network.
 func (o Options) Over(dial transport.DialConfig) *Options {
@@ -13,3 +16,10 @@ func (o Options) DialConfig() transport.DialConfig { return o.dial }
 
 // Reset ends a group early.
 func (g *Group) Reset(err error) { g.w.Abort(err) }
+
+// NumberNext gives the next group the number that belongs to an index, and declares those that are left out before it.
+func (t *Track) NumberNext(numbers testnumbers.Numbering, index int) {
+	t.mu.Lock()
+	defer t.mu.Unlock()
+	t.next = numbers.Declare(t.w, uint64(index))
+}

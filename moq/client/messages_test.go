@@ -13,6 +13,7 @@ import (
 	"time"
 
 	"github.com/moqmesh/moqmesh/internal/test/simlink"
+	"github.com/moqmesh/moqmesh/internal/test/testnumbers"
 	"github.com/moqmesh/moqmesh/internal/test/testtool"
 	"github.com/moqmesh/moqmesh/moq/client"
 	"github.com/moqmesh/moqmesh/moq/wire/lite"
@@ -110,10 +111,26 @@ func TestRandomMessages(t *testing.T) {
 	}
 }
 
+// TestRandomMessagesWithUnusedNumbers has the same schedules. A reader that comes to a relay cannot fetch groups whose numbers
+// that has not been told, so here it may get gaps, as long as they cover exactly what is lost.
+func TestRandomMessagesWithUnusedNumbers(t *testing.T) {
+	testtool.Slow(t)
+	testtool.SlowWithRace(t)
+	for seed := range testtool.Rounds[uint64](1, 2, 200) {
+		t.Run(fmt.Sprint(seed), func(t *testing.T) {
+			inSite(t, protocol.Finished, func(_ *testing.T, s *site) {
+				m := &messageRun{site: s, rand: rand.New(rand.NewPCG(seed, 1)), numbers: testnumbers.SparseOf(seed), linked: seed%4 < 2}
+				m.runRandomly()
+			})
+		})
+	}
+}
+
 // messageRun is publishers and readers of numbered messages.
 type messageRun struct {
 	*site
 	rand    *rand.Rand
+	numbers testnumbers.Numbering
 	linked  bool   // the second relay dials the first, and clients may know only one of them
 	unlink  func() // ends that link
 	judges  []*judge
@@ -269,6 +286,7 @@ func (m *messageRun) write(a *author, count, padding int) {
 	}
 	for n := first; n < first+count; n++ {
 		for _, track := range a.tracks {
+			track.NumberNext(m.numbers, n)
 			if _, err := fmt.Fprintln(track, a.id, n, strings.Repeat("x", padding)); err != nil {
 				m.t.Fatal(err)
 			}
@@ -333,15 +351,17 @@ func (m *messageRun) check(j *judge, f client.Frame) error {
 		gap = *f.Gap
 	}
 	// A group of which one frame has arrived, but not the end, may have had more.
-	first := int(gap.First) + gap.Frame
+	lowest, _ := m.numbers.Index(gap.First)
+	above, _ := m.numbers.Index(gap.Last + 1)
+	first := int(lowest) + gap.Frame
 	switch {
 	case replaced != (gap.Reason == client.GapNewPublisher):
 		return fmt.Errorf("message %d.%d has the gap %+v, but replaced = %v", id, n, gap, replaced)
 	case n < due:
 		return fmt.Errorf("message %d comes again, or late: want %d", n, due)
-	case !replaced && (f.Gap != nil || n > due) && (f.Gap == nil || first != due || int(gap.Last) != n-1):
+	case !replaced && (f.Gap != nil || n > due) && (f.Gap == nil || first != due || int(above) != n):
 		return fmt.Errorf("message %d comes for %d with the gap %+v", n, due, gap)
-	case n == due || begins && !j.whole:
+	case n == due || begins && !j.whole || m.numbers.Sparse():
 		return nil
 	}
 	a := m.authorOf(j.name, id)

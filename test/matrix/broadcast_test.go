@@ -20,6 +20,8 @@ type broadcast struct {
 	event event
 	name  string
 	takes []take
+	// stored is a folder with its recording, which the archive begins with; "" = none.
+	stored string
 	// transcoded: a worker makes a rendition of it, and AAC of other audio.
 	transcoded bool
 	// busyMachine: the worker may be short of CPU. It has to count what it then leaves out.
@@ -129,6 +131,11 @@ func (b *broadcast) report(t *testing.T) (lag time.Duration, log string) {
 // awaitRecording waits until all runs have ended.
 func (b *broadcast) awaitRecording(t *testing.T) {
 	await(t, "the show ends", b.sentc)
+	b.awaitEndOfRuns(t)
+}
+
+// awaitEndOfRuns is awaitRecording for a sender.
+func (b *broadcast) awaitEndOfRuns(t *testing.T) {
 	testproc.Eventually(t, "the recording ends", func() error {
 		_, list := get(t.Context(), "http://"+b.site.archive+"/recordings/"+b.name)
 		if !bytes.Contains(list, []byte(`"live":false`)) || bytes.Contains(list, []byte(`"live":true`)) {

@@ -29,12 +29,12 @@ func TestMatrix(t *testing.T) {
 	}
 }
 
-// round pairs each event with a way in.
+// round pairs each event with a way in, and adds a publisher that leaves out group numbers.
 func round(t *testing.T, n int) (all []*broadcast) {
 	for i, e := range events {
 		all = append(all, newBroadcast(t, ways[(i+n+1)%len(ways)], e))
 	}
-	return all
+	return append(all, newBroadcast(t, sparseWay(n), eventNamed(sparseEvents[n/2%len(sparseEvents)])))
 }
 
 // play runs broadcasts side by side on one set of programs.
@@ -44,10 +44,13 @@ func play(t *testing.T, all []*broadcast, readers []reader) {
 	defer wait()
 	for _, b := range all {
 		run(strings.TrimSuffix(path.Base(b.name), ".hang"), func(t *testing.T) {
-			run, wait := testproc.SideBySide(t, len(readers)+2)
+			run, wait := testproc.SideBySide(t, len(readers)+3)
 			run("send", b.send)
 			if b.way.marks {
 				run("live events", b.checkLiveMarks)
+			}
+			if b.way.sparse {
+				run("unused numbers", b.checkNumbers)
 			}
 			for _, r := range readers {
 				run(r.output+" in "+r.name, func(t *testing.T) { b.check(t, r) })

@@ -46,6 +46,10 @@ func startSite(t *testing.T, all []*broadcast, readers ...reader) {
 		s.start(t, f.Transcoder)
 	}
 	f.Archive.Set(testfleet.Settings{"record.broadcasts": "**", "push.to": pushes, "folder": t.ArtifactDir()})
+	if all[0].stored != "" {
+		must(t, os.CopyFS(t.ArtifactDir(), os.DirFS(all[0].stored)))
+		f.Archive.Set(testfleet.Settings{"linger": "876000h"})
+	}
 	s.start(t, f.Archive)
 	s.start(t, f.HLS)
 }

@@ -43,6 +43,9 @@ func TestTranscoded(t *testing.T) {
 			play(t, all, transcodedReaders)
 		})
 	}
+	t.Run("unused numbers", func(t *testing.T) {
+		play(t, []*broadcast{newTranscoded(t, sparseWay(0), events[0]), newTranscoded(t, sparseWay(1), events[0])}, transcodedReaders)
+	})
 	t.Run("cues and tags", func(t *testing.T) { // above, the takeover comes over ways in that have none
 		play(t, []*broadcast{newTranscoded(t, wayNamed("SRT"), eventNamed("takeover"))}, transcodedReaders)
 	})

@@ -33,6 +33,7 @@ type way struct {
 	setting     string // the ingest's setting for this way; "" = no ingest is needed
 	rtp, webRTC bool
 	marks       bool // it has MPEG-TS, and so carries cues and tags
+	sparse      bool // it leaves out group numbers
 	endsRun     bool // hanging up is a clean end, and not a lost connection
 }
 

@@ -140,7 +140,7 @@ func judgeSeeds(t *testing.T, generate func(seed uint64) simscript.Script, seeds
 	for _, seed := range seeds {
 		t.Run(fmt.Sprint(seed), func(t *testing.T) {
 			t.Parallel()
-			v := judge(t, generate(seed).String())
+			v := judge(t, fmt.Sprintf("%v; set numbers=%d", generate(seed), seed))
 			t.Logf("\n%v", v.Failures)
 			mu.Lock()
 			defer mu.Unlock()

@@ -8,6 +8,7 @@ import (
 	"time"
 
 	"github.com/moqmesh/moqmesh/cluster/internal/simscript"
+	"github.com/moqmesh/moqmesh/internal/test/testnumbers"
 )
 
 type trackID struct{ path, name string }
@@ -24,11 +25,15 @@ type format struct {
 	groupSize     int    // frames
 	size, keySize int    // bytes of a frame, and of the first in a group
 	layout        string // "" = plain frames
+	numbers       testnumbers.Numbering
 }
 
 func (j *judge) formatOf(id trackID) format {
 	set := j.settings
 	f := format{trackID: id, interval: never, groupSize: 1, keySize: 40}
+	if set.Has("numbers") {
+		f.numbers = testnumbers.Of(set.Int("numbers", 0))
+	}
 	switch id.name {
 	case simscript.Video:
 		f.interval, f.groupSize = time.Second/time.Duration(set.Int("fps", 10)), set.Int("gop", 10)

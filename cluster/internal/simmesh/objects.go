@@ -6,6 +6,7 @@ import (
 	"iter"
 	"maps"
 	"reflect"
+	"slices"
 	"sync"
 	"time"
 
@@ -34,6 +35,9 @@ func (j *judge) overObjects(s simscript.Step) simscript.Step {
 func (f format) object(frame int, timestamp uint64) moq.Object {
 	id := uint64(frame % f.groupSize)
 	ps := moqt.Properties{{ID: moqt.PropertyTimestamp, Number: timestamp}, {ID: 0x3800, Number: uint64(frame)}}
+	if unused := f.numbers.Unused(uint64(frame / f.groupSize)); unused > 0 {
+		ps = slices.Insert(ps, 1, moqt.Property{ID: moqt.PropertyGroupGap, Number: unused})
+	}
 	o := moq.Object{ID: id, Subgroup: id, Priority: 128, Properties: ps.Append(nil, moqt.Draft22)}
 	if f.layout == simscript.ByLayer {
 		o.Subgroup, o.Priority = id%2, 128-uint8(id%2)
@@ -46,7 +50,7 @@ func (w *writer) writeObject(publisher, frame int, timestamp uint64) (err error)
 	stream, single := &w.layers[o.ID%2], w.layout == simscript.ByObject
 	if o.ID == o.Subgroup {
 		h := moq.Subgroup{ID: o.Subgroup, First: o.ID, Priority: o.Priority, EndsGroup: single && left == 0}
-		if *stream, err = w.track.Subgroup(uint64(frame/w.groupSize), h, clock{}); err != nil {
+		if *stream, err = w.track.Subgroup(w.numbers.Declare(w.track, uint64(frame/w.groupSize)), h, clock{}); err != nil {
 			return err
 		}
 	}
@@ -149,7 +153,8 @@ func (v *objectViewer) readSubgroup(ctx context.Context, r moq.GroupReader, whol
 			return
 		}
 		f := client.Frame{Group: r.Sequence(), Index: int(p.ID())}
-		if want := v.object(int(f.Group)*v.groupSize+f.Index, p.Timestamp); reflect.DeepEqual(p.Object, &want) {
+		group, _ := v.numbers.Index(f.Group)
+		if want := v.object(int(group)*v.groupSize+f.Index, p.Timestamp); reflect.DeepEqual(p.Object, &want) {
 			f.Payload = frame.Payload
 		}
 		select {

@@ -84,7 +84,7 @@ func (j *judge) write(p *scriptPublisher, w *writer) {
 	}
 	if n%w.groupSize == 0 {
 		var err error
-		w.group, err = w.track.Group(uint64(n / w.groupSize))
+		w.group, err = w.track.Group(w.numbers.Declare(w.track, uint64(n/w.groupSize)))
 		j.m.check(err)
 	}
 	f := moq.Frame{Payload: w.payload(p.index, n)}

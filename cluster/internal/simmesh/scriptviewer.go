@@ -103,6 +103,7 @@ func (j *judge) subscribe(ctx context.Context, v *scriptViewer, r *reader) {
 		for f, err := range frames {
 			end.err = err
 			if err == nil {
+				f.Group, _ = r.numbers.Index(f.Group) // the judge counts groups
 				j.inbox.put(delivery{viewer: v, reader: r, at: j.now(), frame: &f})
 			}
 		}

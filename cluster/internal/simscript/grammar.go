@@ -52,7 +52,7 @@ type verb struct {
 }
 
 var verbs = map[string]verb{
-	"set": {true, nothing, "tracks layout fps gop size key audio chat catalog n spread proto protect gossip api public " +
+	"set": {true, nothing, "tracks layout numbers fps gop size key audio chat catalog n spread proto protect gossip api public " +
 		"gap drain alarms stall loop rest still settle tail quick resets switches trees budget fleet"},
 	"link":  {true, listedLink, "cost back ms proto cap upstream window cents ondemand"},
 	"relay": {true, oneRelay, "cache unprobed cents"},

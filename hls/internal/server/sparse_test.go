@@ -49,15 +49,14 @@ func segmentsWith(t *testing.T, numbers testnumbers.Numbering, archived bool) (s
 
 func TestSegmentsDoNotDependOnGroupNumbers(t *testing.T) {
 	for _, archived := range []bool{true, false} {
-		want := segmentsWith(t, testnumbers.Numbering{}, archived)
-		for seed := range testtool.Rounds(1, 5, 50) {
-			numbers := testnumbers.Random(uint64(seed))
-			if seed == 1 {
-				numbers = testnumbers.ByTime()
+		t.Run(fmt.Sprint("archived ", archived), func(t *testing.T) {
+			want := segmentsWith(t, testnumbers.Numbering{}, archived)
+			for seed := range testtool.Rounds(1, 4, 50) {
+				numbers := testnumbers.SparseOf(seed)
+				if got := segmentsWith(t, numbers, archived); !slices.Equal(got, want) {
+					t.Errorf("%v: the segments are\n%q, want\n%q", numbers, got, want)
+				}
 			}
-			if got := segmentsWith(t, numbers, archived); !slices.Equal(got, want) {
-				t.Errorf("%v, archived %t: the segments are\n%q, want\n%q", numbers, archived, got, want)
-			}
-		}
+		})
 	}
 }

@@ -18,10 +18,16 @@ type Numbering struct {
 // Random numbers come in blocks of blockSize groups, which begin 2^blockBits apart.
 const blockSize, blockBits, maxIndex = 4, 36, 1 << 20
 
+// firstHole is wide enough for a relay to expect its declaration, as it then does for all.
+const firstHole = 1 << 17
+
 // Of returns the numbering for a generator's seed. Any three seeds in a row have all kinds, and 0 has the random one.
 func Of[N int | int64 | uint64](seed N) Numbering {
 	return [...]Numbering{Random(uint64(seed)), ByTime(), {}}[uint64(seed)%3]
 }
+
+// SparseOf is Of without consecutive numbers.
+func SparseOf[N int | int64 | uint64](seed N) Numbering { return Of(seed/2*3 + seed%2) }
 
 // ByTime numbers groups as if by their timestamps in microseconds, with five packets of AAC in each.
 func ByTime() Numbering { return Numbering{step: 106_667} }
@@ -51,6 +57,9 @@ func (n Numbering) Number(index uint64) uint64 {
 	number := block << blockBits
 	if block > n.seed%4 {
 		number += 1<<60 + n.seed*0x9e3779b97f4a7c15>>5
+	}
+	if block == 0 && index > 0 {
+		number = firstHole
 	}
 	random := rand.New(rand.NewPCG(n.seed, block))
 	for range index % blockSize {

@@ -11,6 +11,7 @@ import (
 	"time"
 
 	"github.com/moqmesh/moqmesh/internal/test/simlink"
+	"github.com/moqmesh/moqmesh/internal/test/testnumbers"
 	"github.com/moqmesh/moqmesh/internal/test/testtool"
 	"github.com/moqmesh/moqmesh/moq"
 	"github.com/moqmesh/moqmesh/moq/session/core"
@@ -34,6 +35,7 @@ type sending struct {
 // layout is a random track that the drafts allow.
 type layout struct {
 	*rand.Rand
+	numbers    testnumbers.Numbering // if it is not sparse, the groups have holes that are not declared
 	properties moqt.Properties
 	steps      []sending
 	groups     []uint64
@@ -43,24 +45,34 @@ type layout struct {
 
 func pick[T any](r *rand.Rand, list ...T) T { return list[r.IntN(len(list))] }
 
-func newLayout(r *rand.Rand) *layout {
-	l := &layout{Rand: r, reset: make(map[[2]uint64]bool)}
+// newLayout returns a track whose first group is at least from.
+func newLayout(r *rand.Rand, numbers testnumbers.Numbering, from uint64) *layout {
+	l := &layout{Rand: r, numbers: numbers, reset: make(map[[2]uint64]bool)}
 	l.properties = l.some(
 		moqt.Property{ID: moqt.PropertyTimescale, Number: 90_000},
 		moqt.Property{ID: 0x0d, Bytes: []byte("decoder configuration")},
 		moqt.Property{ID: moqt.PropertyDynamicGroups, Number: 1},
 		moqt.Property{ID: 0x3800, Number: r.Uint64N(1 << 62)},
 	)
-	group := pick[uint64](r, 0, 3, 1<<40)
+	group := l.after(from, 0, 3, 1<<40)
 	for range 2 + r.IntN(4) {
 		l.addGroup(group)
-		group += pick[uint64](r, 1, 1, 7)
+		group = l.after(group+1, 0, 0, 6)
 	}
 	if r.IntN(2) == 0 {
 		l.steps = append(l.steps, sending{item: item{group: group, priority: 9, status: moqt.StatusEndOfTrack}, at: l.now, last: true})
 	}
 	slices.SortStableFunc(l.steps, func(a, b sending) int { return cmp.Compare(a.at, b.at) })
 	return l
+}
+
+// after returns the next group from a number on. Without a sparse numbering, that follows one of the holes.
+func (l *layout) after(number uint64, holes ...uint64) uint64 {
+	if hole := pick(l.Rand, holes...); !l.numbers.Sparse() {
+		return number + hole
+	}
+	index, _ := l.numbers.Index(number)
+	return l.numbers.Number(index)
 }
 
 func (l *layout) some(ps ...moqt.Property) moqt.Properties {
@@ -108,12 +120,16 @@ func (l *layout) fill(o *item, gap uint64) {
 	if o.payload = strings.Repeat(o.payload, pick(l.Rand, 0, 1, 1, 20)); !o.datagram && l.IntN(8) == 0 {
 		o.payload += strings.Repeat("x", 20_000)
 	}
-	o.properties = encoded(l.some(
+	ps := l.some(
 		moqt.Property{ID: moqt.PropertyImmutable, Bytes: []byte{0x02, byte(l.IntN(64))}},
 		moqt.Property{ID: moqt.PropertyTimestamp, Number: uint64(l.now.Milliseconds() * 90)},
 		moqt.Property{ID: moqt.PropertyObjectGap, Number: gap},
 		moqt.Property{ID: 0x3802, Number: l.Uint64N(1 << 62)},
-	)...)
+	)
+	if index, _ := l.numbers.Index(o.group); l.numbers.Unused(index) > 0 {
+		ps = append(ps, moqt.Property{ID: moqt.PropertyGroupGap, Number: l.numbers.Unused(index)})
+	}
+	o.properties = encoded(ps...)
 }
 
 // addStream delays a stream against the others, and may reset it in place of its last object.
@@ -190,8 +206,8 @@ func tryLayout(t *testing.T, seed uint64) {
 	for range r.IntN(3) {
 		links = append(links, pick(r, defaultLink, defaultLink, lite.V05.ALPN(), moqt.Draft22.ALPN()))
 	}
-	up, down, lossy, l := pick(r, drafts...), pick(r, drafts...), r.IntN(3) == 0, newLayout(r)
-	t.Logf("%v to %v over %q, lossy %t", up, down, links, lossy)
+	up, down, lossy, l := pick(r, drafts...), pick(r, drafts...), r.IntN(3) == 0, newLayout(r, testnumbers.Of(seed), 0)
+	t.Logf("%v to %v over %q, lossy %t, %v", up, down, links, lossy, l.numbers)
 	c := newChain(t, seed, links...)
 	p := c.publish(up, l.properties)
 	viewer, frames := c.view(down, moqt.Params{}), c.viewFrames()
@@ -230,6 +246,12 @@ func tryLayout(t *testing.T, seed uint64) {
 	p.tell(moqt.PublishDone{Status: moqt.DoneTrackEnded, Streams: moqt.Some(p.opened)})
 	pass(8 * time.Second)
 	checkFrames(t, frames, those(sent, func(o item) bool { return sure(o.group) }))
+	for i, group := range l.groups[1:] {
+		hole := moq.GroupRange{First: l.groups[i] + 1, Last: group - 1}
+		if known, _ := frames.Track().UnusedAt(hole.Last); l.numbers.Sparse() && !lossy && hole.First < group && known != hole {
+			t.Errorf("over moq-lite the viewer knows %v as unused, want %v", known, hole)
+		}
+	}
 }
 
 // checkFetch fetches a group at the last relay, and at a new one behind it.

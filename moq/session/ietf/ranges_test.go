@@ -10,6 +10,7 @@ import (
 	"time"
 
 	"github.com/moqmesh/moqmesh/internal/test/simlink"
+	"github.com/moqmesh/moqmesh/internal/test/testnumbers"
 	"github.com/moqmesh/moqmesh/internal/test/testtool"
 	"github.com/moqmesh/moqmesh/moq"
 	"github.com/moqmesh/moqmesh/moq/session/core"
@@ -396,12 +397,11 @@ func tryRanges(t *testing.T, seed uint64) {
 	for range r.IntN(3) {
 		links = append(links, pick(r, defaultLink, defaultLink, lite.V05.ALPN(), moqt.Draft22.ALPN()))
 	}
-	c, l := newChain(t, seed, links...), newLayout(r)
+	objects, shift := earlierGroups(r, testnumbers.Of(seed))
+	c, l := newChain(t, seed, links...), newLayout(r, testnumbers.Of(seed), shift)
 	up, down, live := pick(r, drafts...), pick(r, drafts...), r.IntN(3) > 0
-	t.Logf("%v to %v over %q, live %t", up, down, links, live)
-	objects, shift := earlierGroups(r)
+	t.Logf("%v to %v over %q, live %t, %v", up, down, links, live, l.numbers)
 	for i := range l.steps {
-		l.steps[i].group += shift
 		objects = append(objects, l.steps[i].item) // the publisher also has what it has reset
 	}
 	if live {
@@ -433,8 +433,8 @@ func tryRanges(t *testing.T, seed uint64) {
 }
 
 // earlierGroups returns many groups, or some that are far apart, and a number above them.
-func earlierGroups(r *rand.Rand) (objects []item, above uint64) {
-	l, long := &layout{Rand: r}, r.IntN(2) == 0
+func earlierGroups(r *rand.Rand, numbers testnumbers.Numbering) (objects []item, above uint64) {
+	l, long := &layout{Rand: r, numbers: numbers}, r.IntN(2) == 0
 	for range map[bool]int{true: 300, false: 10}[long] {
 		for id, n := uint64(0), r.IntN(3); n >= 0; n-- {
 			id += pick[uint64](r, 0, 0, 5)
@@ -443,9 +443,11 @@ func earlierGroups(r *rand.Rand) (objects []item, above uint64) {
 			o.payload = o.payload[:min(len(o.payload), 200)]
 			objects, id = append(objects, o), id+1
 		}
-		if above++; !long {
-			above += pick[uint64](r, 0, 999, 1<<35)
+		holes := []uint64{0, 999, 1 << 35}
+		if long {
+			holes = holes[:1]
 		}
+		above = l.after(above+1, holes...)
 	}
 	return objects, above
 }

@@ -8,6 +8,7 @@ import (
 	"time"
 
 	"github.com/moqmesh/moqmesh/internal/test/simlink"
+	"github.com/moqmesh/moqmesh/internal/test/testnumbers"
 	"github.com/moqmesh/moqmesh/moq/wire/lite"
 	"github.com/moqmesh/moqmesh/moq/wire/moqt"
 )
@@ -68,7 +69,7 @@ func trySharedLayout(t *testing.T, seed uint64) {
 		links = append(links, pick(r, defaultLink, lite.V05.ALPN()))
 	}
 	c := newChain(t, seed, links...)
-	up, down, lossy, l := pick(r, drafts...), pick(r, drafts...), r.IntN(3) == 0, newLayout(r)
+	up, down, lossy, l := pick(r, drafts...), pick(r, drafts...), r.IntN(3) == 0, newLayout(r, testnumbers.Of(seed), 0)
 	at, k, part := r.IntN(len(c.relays)), 1+r.IntN(len(l.groups)-1), pick(r, "other track", "copy", "overlap", "rest")
 	t.Logf("%v to %v over %d relays, lossy %t; %s from group %d at relay %d",
 		up, down, len(c.relays), lossy, part, l.groups[k], at)
