@@ -228,6 +228,20 @@ func TestLinksSpeakWhatConnectSays(t *testing.T) {
 	}
 }
 
+// A file of moq-relay 0.22 names moq-lite-07 first. Our relays would agree on that, and lose their routes and timestamps.
+func TestLinksAvoid07(t *testing.T) {
+	h := start(t)
+	for want, versions := range map[string][]conf.Version{"moq-lite-06": {"moq-lite-07", "moq-lite-06"}, "moq-lite-07": {"moq-lite-07"}} {
+		start(t, func(c *conf.Relay) {
+			c.Connect.TLS.Insecure, c.Connect.Version = true, versions
+			c.Cluster.Connect = conf.Peers{{URL: h.url("moqt", "/")}}
+		}).linked(t, 1)
+		eventually(t, want+" is spoken", func() bool {
+			return h.metric(t, fmt.Sprintf("moqmesh_relay_protocol_sessions{proto=%q}", want)) == "1"
+		})
+	}
+}
+
 // Who overstays a drain is told the time before, and closed with the code for it.
 func TestDraftsGetTheDeadline(t *testing.T) {
 	const window = 300 * time.Millisecond

@@ -9,6 +9,7 @@ import (
 
 	"github.com/moqmesh/moqmesh/internal/test/testtool"
 	"github.com/moqmesh/moqmesh/moq"
+	"github.com/moqmesh/moqmesh/moq/session/internal/sessiontest"
 	"github.com/moqmesh/moqmesh/moq/wire/lite"
 	"github.com/moqmesh/moqmesh/moq/wire/moqt"
 )
@@ -143,4 +144,28 @@ func expected(up, down dialect) string {
 		return s + "cancelled" // accepted before the publisher was asked, and the drafts have no such status
 	}
 	return s + "not found"
+}
+
+// A publisher's offer of key frames on request reaches viewers on the other protocol.
+func TestKeyFramesOnRequestCrossProtocols(t *testing.T) {
+	for up, down := range map[string]string{lite.V07.ALPN(): moqt.Draft22.ALPN(), moqt.Draft22.ALPN(): lite.V07.ALPN()} {
+		synctest.Test(t, func(t *testing.T) {
+			publisher, relay, viewer := newSide(t, 1), newSide(t, 3), newSide(t, 2)
+			join(t, up, publisher, relay)
+			join(t, down, viewer, relay)
+			b, info := moq.NewBroadcast(publisher.origin.Cache(), nil), trackInfo
+			info.Refresh = moq.RefreshOnRequest
+			w, err := b.Create("v", info)
+			check(t, err)
+			publisher.origin.Publish(camera, b)
+			sessiontest.Write(t, w, 0, "a")
+			s := sessiontest.Subscribe(t, viewer.origin, moq.SubscribeOptions{})
+			s.Track().RequestGroup(1)
+			time.Sleep(time.Second)
+			got, _ := s.Track().Info(t.Context())
+			if next, _ := w.TakeGroupRequest(time.Now()); !next.Set || got.Refresh != info.Refresh {
+				t.Errorf("from %s to %s: the viewer is told %+v, and the publisher is asked: %v", up, down, got.Refresh, next.Set)
+			}
+		})
+	}
 }

@@ -6,11 +6,13 @@ import (
 	"io"
 	"math/rand/v2"
 	"slices"
+	"strings"
 	"testing"
 	"testing/synctest"
 	"time"
 
 	"github.com/moqmesh/moqmesh/internal/test/testnumbers"
+	"github.com/moqmesh/moqmesh/internal/test/testreplay"
 	"github.com/moqmesh/moqmesh/moq"
 	"github.com/moqmesh/moqmesh/moq/session/core"
 	"github.com/moqmesh/moqmesh/moq/wire/lite"
@@ -352,4 +354,35 @@ func checkAccounts(t *testing.T, x *exchange07, timed bool, wanted map[uint64]st
 			t.Errorf("range %d is accounted for up to %d: %+v", id, at, answers)
 		}
 	}
+}
+
+// TestReplay07: a range of a recording has its groups in order, and tells those that are lost from unused numbers. Only one without
+// an end is paced.
+func TestReplay07(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		publisher, edge := newSide(1), relay07(t, 3)
+		publisher.access.Peer = true // it tells of hidden names
+		join(t, lite.V06, publisher, edge)
+		recording := &testreplay.Recording{
+			Newest: 900, Every: 20 * time.Second, Numbers: []uint64{0, 100, 200, 300, 400, 500, 900}, Ended: true,
+			Lost: func(sequence uint64) bool { return sequence == 300 },
+		}
+		recording.Publish(publisher.origin)
+		synctest.Wait()
+		p, track := dial07(t, edge), lite07.Track{Broadcast: testreplay.Path, Name: testreplay.Key.Name}
+		group := func(n int) string { return fmt.Sprintf("[%d=(%[1]d.0) %[1]d=(%[1]d.1) to %d], ", n, n+1) }
+		some := p.subscribe(lite07.Subscribe{Track: track, Ranges: []lite07.Range{between(atFrame(100, 0), atTime(500))}})
+		time.Sleep(time.Second)
+		some.expect(false, group(100)+group(200)+group(400)+group(500)+"start 0 at 100, skip 101-200, drop 201-400, skip 401-500")
+
+		rest := p.subscribe(lite07.Subscribe{Track: track, Ranges: []lite07.Range{between(atFrame(0, 0), lite07.Anchor{})}})
+		time.Sleep(time.Second)
+		if n := len(rest.groups(false)); n < 2 || n > 3 {
+			t.Errorf("%d groups of 20 s come at once", n)
+		}
+		time.Sleep(5 * time.Minute)
+		if got := rest.transcript(false); !strings.HasSuffix(got, "skip 501-900, end 901") || len(rest.groups(false)) != 6 {
+			t.Errorf("got %s", got)
+		}
+	})
 }

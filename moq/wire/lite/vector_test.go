@@ -91,12 +91,6 @@ func (f fields) string(name string) (s string) {
 	return s
 }
 
-func (f fields) bool(name string) (b bool) {
-	f.tb.Helper()
-	f.take(name, &b)
-	return b
-}
-
 func (f fields) millis(name string) time.Duration {
 	f.tb.Helper()
 	return time.Duration(f.uint(name)) * time.Millisecond
