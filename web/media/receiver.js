@@ -45,7 +45,7 @@ const PRIORITY = { audio: 200, video: 128 };
  * @property {() => boolean} stopped no frame is wanted
  * @property {(bytes: number) => void} came a frame has arrived
  * @property {(kind: "video" | "audio") => void} begin another rendition is about to play
- * @property {(rendition: Rendition) => void} reject the engine does not decode it
+ * @property {(rendition: Rendition) => void} reject the engine does not decode it, or its group numbers are too high
  * @property {() => void} foreign a group of another publisher has come */
 
 /** Whether a frame precedes the position at which its track took over. The engine would treat it as late, and grow the jitter buffer.
@@ -258,8 +258,10 @@ export class Receiver {
           this.#group(playing, link, group, track);
         }
       } catch (err) {
+        const name = /** @type {Error | undefined} */ (err)?.name;
+        if (name === "NotSupportedError" && !over) return this.#owner.reject(rendition);
         // not there yet, or no more; whether a track that broke off is gone, the next subscription shows
-        const broken = /** @type {Error | undefined} */ (err)?.name === "BrokenTrackError";
+        const broken = name === "BrokenTrackError";
         if (!broken && isRemote(rendition) && !over && !link.signal.aborted) this.#renditions.failed(performance.now(), rendition);
       }
       if (playing.link === link) playing.link = null;

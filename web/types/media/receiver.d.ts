@@ -40,7 +40,7 @@ export type Owner = {
      */
     begin: (kind: "video" | "audio") => void;
     /**
-     * the engine does not decode it
+     * the engine does not decode it, or its group numbers are too high
      */
     reject: (rendition: Rendition) => void;
     /**
