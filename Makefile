@@ -43,7 +43,8 @@ test: $(QUIC) ## the quick tests, as far as a change can have affected them; nee
 
 lint: $(QUIC) linter ## static checks: .golangci.yml for all Go, and more for new code
 	$(LINT) ./...
-	if git cat-file -e 991beaa; then $(LINT) --enable-only errcheck --new-from-rev 991beaa ./...; fi
+	if git cat-file -e 991beaa; then GIT_CONFIG_COUNT=1 GIT_CONFIG_KEY_0=diff.renameLimit GIT_CONFIG_VALUE_0=0 \
+		$(LINT) --enable-only errcheck --new-from-rev 991beaa ./...; fi
 	$(if $(QUIC),cd .quic/quic-go && GOWORK=off $(LINT) -c $(CURDIR)/build/quic/golangci.yml . ./internal/ackhandler ./internal/congestion ./internal/fastpath ./internal/udp ./internal/wire)
 	@$(SUITE) lint
 
