@@ -311,7 +311,7 @@ func TestGroupAfterTheEnd(t *testing.T) {
 		info.Close()
 		answers, _ := accept(t, peer)
 		answers.Write(lite.SubscribeStart{Group: 0}.Append(nil, v))
-		answers.Write(lite.SubscribeEnd{Group: 1}.Append(nil, v))
+		_, _ = answers.Write(lite.SubscribeEnd{Group: 1}.Append(nil, v))
 		synctest.Wait()
 		say(t, peer, lite.AppendGroupStream(nil, v, lite.GroupHeader{Sequence: 1}))
 		synctest.Wait()

@@ -73,7 +73,7 @@ func endedWithin(t *testing.T, v lite.Version, frame uint64, begun string, promi
 	group.Write(append(lite.AppendFrameHeader(b, v, 0, frame), begun...))
 	if v >= lite.V05 {
 		b = lite.SubscribeStart{}.Append(nil, v)
-		answers.Write(lite.SubscribeEnd{Group: promised}.Append(b, v))
+		_, _ = answers.Write(lite.SubscribeEnd{Group: promised}.Append(b, v))
 	}
 	answers.Close()
 	return peer, s, group

@@ -37,7 +37,7 @@ func TestOvertakenGroupsArrive(t *testing.T) {
 				answers, _ := accept(t, peer)
 				answers.Write(lite.SubscribeStart{Group: 1}.Append(nil, v))
 				send(t, peer, v, tt.before)
-				answers.Write(lite.SubscribeEnd{Group: 3}.Append(nil, v))
+				_, _ = answers.Write(lite.SubscribeEnd{Group: 3}.Append(nil, v))
 				answers.Close()
 				synctest.Wait()
 				time.Sleep(20 * time.Millisecond) // possible delay between streams
@@ -68,7 +68,7 @@ func TestDatagramsAreNoStreams(t *testing.T) {
 		answers.Write(lite.SubscribeStart{}.Append(nil, v))
 		send(t, peer, v, []uint64{0})
 		peer.SendDatagram(lite.Datagram{Sequence: 1}.Append(nil, v))
-		answers.Write(lite.SubscribeEnd{Group: 3}.Append(nil, v))
+		_, _ = answers.Write(lite.SubscribeEnd{Group: 3}.Append(nil, v))
 		answers.Close()
 		synctest.Wait()
 		send(t, peer, v, []uint64{2})
