@@ -284,6 +284,7 @@ func TestMoqNetPublishes(t *testing.T) {
 
 			expectNoGaps(t, archive.url+"/recordings/"+name+"?jwt="+sign("", time.Hour, "**/.rewind/*"))
 			viewers = map[string]*moqNetLog{"replay/library": watchWithLibrary(t, edge.Relay, run, true)}
+			watchWithMoqNet(t, viewers, map[string]string{"replay": edge.URL("ws")}, run, "--from", "1000000", "--unannounced")
 			for _, name := range slices.Sorted(maps.Keys(viewers)) {
 				t.Run(name, func(t *testing.T) {
 					if before, _ := viewers[name].expectFrames(t, sent, false); before > 0 {

@@ -30,6 +30,7 @@ type rewinder struct {
 	pacer   rewind.Pacer
 	pending *moq.Fetched // waits for its time
 	due     time.Time
+	unused  uint64          // how many numbers directly below the position are unused, and have been passed since the last group
 	open    []*rewoundGroup // oldest first
 	sending sync.WaitGroup
 	streams atomic.Uint64
@@ -103,6 +104,7 @@ func (r *rewinder) forget() {
 		r.pending.Close()
 		r.pending = nil
 	}
+	r.unused = 0
 }
 
 // update applies new options. A start that is below the previous one, or beyond what has been sent, is a seek.
@@ -158,11 +160,11 @@ func (r *rewinder) step(ctx, whole context.Context) error {
 	}
 	if v.accountant != nil && !v.accountant.Takes(&r.pending.GroupReader) {
 		r.pending.Close()
-		r.pending = nil
+		r.pending, r.unused = nil, 0
 		return nil
 	}
 	g, f := newRewoundGroup(r, r.pending.Sequence()), r.pending
-	r.open, r.pending = append(r.open, g), nil
+	r.open, r.pending, r.unused = append(r.open, g), nil, 0
 	r.sending.Go(func() {
 		defer g.release()
 		defer close(g.done)
@@ -246,20 +248,24 @@ func (r *rewinder) fetchSingle(ctx context.Context) bool {
 
 // tellPassed tells the peer of the numbers that the cursor has just passed without finding a group.
 func (r *rewinder) tellPassed(from uint64) {
-	declarer, ok := r.v.peer.(Declarer)
-	if !ok || !r.v.named {
+	if !r.v.named {
 		return
 	}
+	declarer, declares := r.v.peer.(Declarer)
 	if first, last, missed := r.cursor.Missed(); missed {
-		if from < first {
+		if declares && from < first {
 			declarer.Declare(moq.GroupRange{First: from, Last: first - 1})
 		}
-		if from = last + 1; r.v.accountant != nil {
+		from, r.unused = last+1, 0
+		if r.v.accountant != nil {
 			r.v.accountant.Lost(moq.GroupRange{First: first, Last: last})
 		}
 	}
 	if below := r.position(); from < below {
-		declarer.Declare(moq.GroupRange{First: from, Last: below - 1})
+		r.unused += below - from
+		if declares {
+			declarer.Declare(moq.GroupRange{First: from, Last: below - 1})
+		}
 	}
 }
 

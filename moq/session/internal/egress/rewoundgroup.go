@@ -28,6 +28,7 @@ type rewoundGroup struct {
 	from     uint64 // first frame wanted
 	until    int    // last one
 	priority uint8
+	unused   uint64 // how many numbers directly below it are unused
 
 	reached  atomic.Uint64 // highest timestamp sent
 	release  func()        // closes released
@@ -37,7 +38,7 @@ type rewoundGroup struct {
 
 func newRewoundGroup(r *rewinder, sequence uint64) *rewoundGroup {
 	g := &rewoundGroup{
-		r: r, sequence: sequence, until: r.v.lastFrame(sequence), priority: r.v.opts.Priority,
+		r: r, sequence: sequence, until: r.v.lastFrame(sequence), priority: r.v.opts.Priority, unused: r.unused,
 		released: make(chan struct{}), done: make(chan struct{}),
 	}
 	g.release = sync.OnceFunc(func() { close(g.released) })
@@ -116,6 +117,9 @@ func (g *rewoundGroup) copy(ctx context.Context, w io.Writer, f *moq.Fetched) er
 		if ok && !over {
 			if p.Start {
 				p.Object = nil // a replay has plain frames, whatever link they came over
+				if !last.Set {
+					p.UnusedBelow = g.unused
+				}
 				b, last = v.peer.AppendFrame(b, p, !last.Set), moq.Limit{Set: true, V: p.Timestamp}
 				g.reached.Store(max(g.reached.Load(), p.Timestamp))
 				v.sender.counters.Load().Egress.Frames.Add(1)
