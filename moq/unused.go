@@ -10,7 +10,8 @@ import (
 // A publisher need not count its groups one by one: some number them by their timestamps. It can declare the numbers that it leaves
 // out. The track remembers them, so that no reader waits for such a number, fetches it or takes it for a loss.
 
-// maxUnused is how many declarations a track remembers: 40 s of audio that has a group for each frame. The lowest are forgotten.
+// maxUnused is how many declarations a track remembers beside one for each group in its cache: 40 s of audio that has a group for
+// each frame. The lowest are forgotten.
 const maxUnused = 2048
 
 // GroupRange is consecutive group numbers.
@@ -36,8 +37,8 @@ func (u *unusedSet) search(number uint64) int {
 	return sort.Search(len(u.ranges), func(i int) bool { return u.ranges[i].Last >= number })
 }
 
-// with returns the set with those numbers of r that it lacks.
-func (u unusedSet) with(r GroupRange) *unusedSet {
+// with returns the set with those numbers of r that it lacks, and with at most limit ranges.
+func (u unusedSet) with(r GroupRange, limit int) *unusedSet {
 	u.serial++
 	for i := u.search(r.First); r.First <= r.Last; i++ {
 		if i == len(u.ranges) {
@@ -52,7 +53,7 @@ func (u unusedSet) with(r GroupRange) *unusedSet {
 		}
 		r.First = known.Last + 1
 	}
-	u.ranges = u.ranges[max(len(u.ranges)-maxUnused, 0):]
+	u.ranges = u.ranges[max(len(u.ranges)-limit, 0):]
 	return &u
 }
 
@@ -76,7 +77,7 @@ func (t *Track) skip(f *feed, first, last uint64) {
 	if old := t.unused.Load(); old != nil {
 		set = *old
 	}
-	t.unused.Store(set.with(GroupRange{first, last}))
+	t.unused.Store(set.with(GroupRange{first, last}, maxUnused+len(t.groups)))
 	if t.reached > last { // otherwise the next group wakes the readers
 		t.notifyLocked()
 	}

@@ -69,6 +69,19 @@ func TestUnusedNumbersAreBounded(t *testing.T) {
 	}
 }
 
+func TestUnusedNumbersBetweenCachedGroupsAreRemembered(t *testing.T) {
+	w := sparseTrack(t)
+	for n := range uint64(2500) {
+		if err := w.WriteGroup(10*n, moq.Frame{}); err != nil {
+			t.Fatal(err)
+		}
+		w.SkipGroups(10*n+1, 10*n+9)
+	}
+	if r, _ := w.Track().Unused(0); r.First != 1 {
+		t.Errorf("the lowest that is remembered is %v", r)
+	}
+}
+
 func TestAGroupThatHasArrivedIsNotUnused(t *testing.T) {
 	w := sparseTrack(t)
 	if err := w.WriteGroup(5, moq.Frame{}); err != nil {
