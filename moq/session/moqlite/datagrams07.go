@@ -38,7 +38,8 @@ func (s *Session) serveDatagrams(ctx context.Context, q *request) error {
 	}
 	defer s.viewing(m.Broadcast, func() { q.reject(moq.ErrUnroutable) })()
 	for err == nil {
-		if options.Priority, err = readMessage07(q.r, lite07.DecodeDatagramsUpdate); err == nil {
+		options.Priority, err = readMessage07(q.r, lite07.DecodeDatagramsUpdate)
+		if err == nil {
 			v.Update(options)
 		}
 	}
@@ -135,7 +136,8 @@ func (u *upstream) pullDatagrams(ctx context.Context, w *moq.TrackWriter, want m
 	c.on07 = &pull07{described: d}
 	m := lite07.Datagrams{ID: u.s.register(c), Track: u.track07(w.Key()), Priority: want.Priority}
 	defer u.s.unregister(c)
-	if c.stream, err = u.s.request(ctx, lite07.StreamDatagrams, core.ClassSubscribe, m.Append); err != nil {
+	c.stream, err = u.s.request(ctx, lite07.StreamDatagrams, core.ClassSubscribe, m.Append)
+	if err != nil {
 		return false, err
 	}
 	defer c.begin()(&err)

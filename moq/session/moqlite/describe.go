@@ -75,7 +75,8 @@ func (u *upstream) describe(ctx context.Context, w *moq.TrackWriter) *descriptio
 		if waited(); err == nil {
 			err = w.SetInfo(info)
 		}
-		if d.ok = err == nil; !d.ok {
+		d.ok = err == nil
+		if !d.ok {
 			u.s.peer.CountTimeout(err)
 			u.s.peer.Avoid(u.watchdog, err)
 			u.s.breakOff(w, err)
@@ -152,7 +153,8 @@ func readMessage07[M any](r *bufio.Reader, decode func([]byte) (M, error)) (m M,
 // readInfo07 reads the answer on 07. Our tracks have groups and datagrams under one name, so if the publisher has no groups
 // there, it is asked for datagrams.
 func (u *upstream) readInfo07(ctx context.Context, stream core.Stream, key moq.TrackKey, d *description) (_ moq.TrackInfo, err error) {
-	if d.format, err = u.readFormat(ctx, stream); errors.Is(egress.ModelError(err), moq.ErrNotFound) {
+	d.format, err = u.readFormat(ctx, stream)
+	if errors.Is(egress.ModelError(err), moq.ErrNotFound) {
 		if format, ok := u.askDatagramFormat(ctx, key); ok {
 			d.format, d.datagrams, err = format, true, nil
 		}

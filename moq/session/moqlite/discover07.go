@@ -180,7 +180,8 @@ func (c *claims) end(id uint64, k *claim) error {
 		c.d.end(k.l)
 	}
 	delete(c.byID, id)
-	if c.byPath[k.path] = slices.DeleteFunc(c.byPath[k.path], func(other *claim) bool { return other == k }); len(c.byPath[k.path]) == 0 {
+	c.byPath[k.path] = slices.DeleteFunc(c.byPath[k.path], func(other *claim) bool { return other == k })
+	if len(c.byPath[k.path]) == 0 {
 		delete(c.byPath, k.path)
 	}
 	return c.settle(k.path)

@@ -107,7 +107,8 @@ func (in *ingest) frames(f frameParser) (end moq.Limit, err error) {
 	defer flusher.Stop()
 	for {
 		used, err := f.parse(in.Have)
-		if in.Have = in.Have[used:]; err == nil && f.inflates() {
+		in.Have = in.Have[used:]
+		if err == nil && f.inflates() {
 			err = f.inflate(&in.Reader)
 		}
 		in.s.peer.Received(in.broadcast, f.bytes)

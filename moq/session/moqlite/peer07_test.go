@@ -76,7 +76,8 @@ func (in *inbox) fill(r io.Reader, read func(wire.ByteReader) (lite07.Message, e
 	for buffered := bufio.NewReader(r); ; {
 		m, err := read(buffered)
 		in.mu.Lock()
-		if in.err = err; err == nil {
+		in.err = err
+		if err == nil {
 			in.messages = append(in.messages, m)
 		}
 		in.mu.Unlock()
@@ -124,7 +125,8 @@ func (p *peer07) read(r *bufio.Reader) {
 		return
 	}
 	s := new(arrivedStream)
-	if s.GroupHeader, err = lite.DecodeGroupHeader(body, lite.V07); err != nil {
+	s.GroupHeader, err = lite.DecodeGroupHeader(body, lite.V07)
+	if err != nil {
 		p.t.Error(err)
 	}
 	p.mu.Lock()

@@ -37,7 +37,8 @@ func (u *upstream) subscribe07(ctx context.Context, w *moq.TrackWriter, want moq
 	m := lite07.Subscribe{Track: u.track07(w.Key()), Ranges: c.on07.asked.edit(want, moq.Limit{}).Add}
 	m.ID = u.s.register(c)
 	defer u.s.unregister(c)
-	if c.stream, err = u.s.request(ctx, lite.StreamSubscribe, core.ClassSubscribe, m.Append); err != nil {
+	c.stream, err = u.s.request(ctx, lite.StreamSubscribe, core.ClassSubscribe, m.Append)
+	if err != nil {
 		return false, err
 	}
 	defer c.begin()(&err)

@@ -140,7 +140,8 @@ func (r *servedRange) deliver(ctx context.Context) error {
 	info, err := t.Info(ctx)
 	x.mu.Lock()
 	defer x.mu.Unlock()
-	if r.delivery = delivery; err != nil {
+	r.delivery = delivery
+	if err != nil {
 		return err
 	}
 	r.timed, r.track, x.track = info.NumberedByTime, t, t
@@ -158,7 +159,8 @@ func (r *servedRange) deliver(ctx context.Context) error {
 
 // retireLocked lets the groups that are on their way end, and starts no others.
 func (r *servedRange) retireLocked() {
-	if r.retired = true; r.stopSeek != nil {
+	r.retired = true
+	if r.stopSeek != nil {
 		r.stopSeek()
 	}
 	if r.delivery != nil {
@@ -402,7 +404,8 @@ func (r *servedRange) concludeLocked(at egress.Standing) {
 	switch {
 	case r.retired:
 	case !r.named:
-		if r.named = true; !at.Drained || at.End > 0 { // a track without groups is answered by its end alone
+		r.named = true
+		if !at.Drained || at.End > 0 { // a track without groups is answered by its end alone
 			r.x.startLocked(r.id, lite.Optional{})
 		}
 	case r.first.OK:

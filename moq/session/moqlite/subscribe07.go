@@ -69,7 +69,8 @@ func (s *Session) serveSubscribe07(ctx context.Context, q *request) error {
 		listed: make(map[uint64]*servedRange), running: make(map[*servedRange]struct{}),
 	}
 	defer x.idle()
-	if x.b, x.key, err = s.findTrack(ctx, m.Track); err != nil {
+	x.b, x.key, err = s.findTrack(ctx, m.Track)
+	if err != nil {
 		q.reject(err)
 		return nil
 	}

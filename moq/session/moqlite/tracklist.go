@@ -52,7 +52,8 @@ func (u *upstream) listTracks() (l *trackList, release func()) {
 	return l, func() {
 		u.mu.Lock()
 		defer u.mu.Unlock()
-		if l.users--; l.users == 0 {
+		l.users--
+		if l.users == 0 {
 			l.cancel()
 			u.list = nil
 		}

@@ -45,7 +45,8 @@ func (h FrameHeader) Append(b []byte, l Layout) []byte {
 func ParseFrameHeader(b []byte, l Layout) (h FrameHeader, n int, err error) {
 	r := wire.NewReader(enc, b)
 	size, isFrame := r.Optional()
-	if h.End, h.Size = !isFrame, size; h.End || l.Delta {
+	h.End, h.Size = !isFrame, size
+	if h.End || l.Delta {
 		h.Delta = r.Varint()
 	}
 	if isFrame && l.Inflated {

@@ -46,7 +46,8 @@ func (v *Delivery) nextTaken(next func(*moq.Subscription) (moq.GroupReader, bool
 	d := v.sender
 	defer func() { d.whole = moq.GroupReader{} }()
 	for !v.retired.Load() {
-		if d.whole, ok = next(v.sub); !ok || v.accountant.Takes(&d.whole) {
+		d.whole, ok = next(v.sub)
+		if !ok || v.accountant.Takes(&d.whole) {
 			return d.whole, ok
 		}
 		v.started, v.lowest, v.newest = true, min(v.lowest, d.whole.Sequence()), max(v.newest, d.whole.Sequence())

@@ -240,7 +240,8 @@ func (r *rewinder) fetchSingle(ctx context.Context) bool {
 	if _, _, begun := t.Largest(); begun || r.v.accountant == nil || opts.End != (moq.Limit{Set: true, V: opts.Start.Group}) {
 		return false
 	}
-	if r.pending, _ = rewind.Open(ctx, t, opts.End.V, 0, opts.Priority); r.pending != nil {
+	r.pending, _ = rewind.Open(ctx, t, opts.End.V, 0, opts.Priority)
+	if r.pending != nil {
 		r.cursor = rewind.Forward(t, opts.End.V+1, opts.Priority)
 	}
 	return r.pending != nil
