@@ -65,3 +65,15 @@ func (t *Track) Holding(timestamp uint64) (start uint64, sure bool) {
 	}
 	return timestamp, unused || over
 }
+
+// Lasting returns the newest group. ok is false if there is none, or if it is known where it ends.
+func (t *Track) Lasting() (sequence uint64, ok bool) {
+	t.mu.Lock()
+	defer t.mu.Unlock()
+	g := t.edgeLocked()
+	if g == nil {
+		return 0, false
+	}
+	_, followed := t.UnusedAt(g.Sequence + 1)
+	return g.Sequence, g.afterEnd == 0 && !followed
+}

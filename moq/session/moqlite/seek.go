@@ -43,9 +43,14 @@ func (k *seeker) find(ctx context.Context) (uint64, error) {
 	if err != nil {
 		return 0, err
 	}
-	for {
+	for waited := false; ; {
 		start, sure := t.Holding(k.at)
 		newest, _, begun := t.Largest()
+		// The newest group lasts until further notice. A catalog's may never be followed by another.
+		if lasting, ok := t.Lasting(); ok && !waited && info.NumberedByTime && lasting <= k.at {
+			return lasting, nil
+		}
+		waited = begun
 		_, local := t.Source()
 		switch past := begun && newest > k.at; {
 		case past && t.IsReplay() && info.NumberedByTime:

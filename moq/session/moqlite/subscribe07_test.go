@@ -146,14 +146,28 @@ func TestSubscriptionLives07(t *testing.T) {
 func TestTimeThatHasNotCome07(t *testing.T) {
 	eachWay(t, func(t *testing.T, publisher, edge *side) {
 		w := publisher.publishTrack(t, timedInfo)
-		g := writeShow(t, w)
+		writeSpan(t, w, 4000, 5000, "f")
+		dial07(t, edge).subscribe(ranges(live(0))).expect(true, "[4000=f to 5000], start 0 at 4000")
 		x := dial07(t, edge).subscribe(ranges(between(atTime(5500), lite07.Anchor{})))
 		time.Sleep(time.Minute)
 		x.expect(true, "")
-		if err := g.CloseAt(6000); err != nil {
+		writeSpan(t, w, 5000, 5400, "g")
+		x.expect(true, "")
+		writeSpan(t, w, 5400, 6000, "h")
+		x.expect(true, "[5400=h to 6000], start 0 at 5400")
+	})
+}
+
+// TestNewestGroupLasts07: a group without an end holds every time until the next. A player that rewinds asks for the catalog of
+// that time, which has usually not changed since.
+func TestNewestGroupLasts07(t *testing.T) {
+	eachWay(t, func(t *testing.T, publisher, edge *side) {
+		w := publisher.publishTrack(t, timedInfo)
+		if err := writeSpan(t, w, 900, 0, "catalog").Close(); err != nil {
 			t.Fatal(err)
 		}
-		x.expect(true, "[5000=g 5040=h to 6000], start 0 at 5000")
+		x := dial07(t, edge).subscribe(ranges(between(atTime(3500), atTime(4500))))
+		x.expect(true, "[900=catalog], start 0 at 900")
 	})
 }
 
@@ -288,13 +302,13 @@ func randomRanges(t *testing.T, seed uint64, publisher, edge *side) {
 	before := 1 + random.IntN(count)
 	publish(0, before)
 	var asked []lite07.Range
-	wanted := make(map[uint64]string)
+	wanted, ahead := make(map[uint64]string), 0
 	for range 1 + random.IntN(3) {
 		from := random.IntN(count)
 		to := from + random.IntN(count-from)
 		r := between(atFrame(numbers[from], 0), atTime(numbers[to]))
 		if random.IntN(2) == 0 {
-			r.Start = atTime(numbers[from])
+			r.Start, ahead = atTime(numbers[from]), max(ahead, from)
 		}
 		if random.IntN(3) == 0 {
 			r.End, to = lite07.Anchor{}, count-1
@@ -313,6 +327,11 @@ func randomRanges(t *testing.T, seed uint64, publisher, edge *side) {
 	w.Finish()
 	time.Sleep(time.Minute)
 	t.Logf("%v, timed %v, %d groups before %+v", numbering, timed, before, asked)
+	for _, g := range x.groups(timed) { // a range from a time that has not come can begin with the newest group
+		if i := slices.Index(numbers, g.Sequence); timed && before-1 <= i && i < ahead {
+			wanted[g.Sequence] = fmt.Sprintf("%d=g%d", g.Sequence, i)
+		}
+	}
 	checkAccounts(t, x, timed, wanted)
 }
 
