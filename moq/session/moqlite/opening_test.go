@@ -231,7 +231,7 @@ func TestGroupWaitsForTheDeclarationThatItHasOvertaken(t *testing.T) {
 	})
 }
 
-// A peer that does not know the answer would end the track.
+// A peer that does not know the answer would end the track. On 06 it gets SUBSCRIBE_DROP.
 func TestSkipsAreReportedOnlyOnRequest(t *testing.T) {
 	eachVersionTo06(t, lite.V05, func(t *testing.T, v lite.Version) {
 		for _, asks := range []bool{false, true} {
@@ -252,8 +252,8 @@ func TestSkipsAreReportedOnlyOnRequest(t *testing.T) {
 				t.Errorf("asks %t: the reader gets the groups %q, want 0 and 2", asks, got)
 			}
 			r, told := reader.NextMissed()
-			if told != asks || told && (r.Sequence() != 1 || !errors.Is(r.Err(), moq.ErrEvicted)) {
-				t.Errorf("asks %t: the reader is told %t, want of the eviction of group 1 if it asks", asks, told)
+			if told != (asks || v >= lite.V06) || told && (r.Sequence() != 1 || !errors.Is(r.Err(), moq.ErrEvicted)) {
+				t.Errorf("asks %t: the reader is told %t, want of the eviction of group 1 if it asks, or on 06", asks, told)
 			}
 		}
 	})

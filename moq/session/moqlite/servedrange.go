@@ -305,6 +305,9 @@ func (r *servedRange) Declare(unused moq.GroupRange) bool {
 // WantsReports implements [egress.Reporter].
 func (r *servedRange) WantsReports() bool { return true }
 
+// WantsResets implements [egress.Reporter].
+func (r *servedRange) WantsResets() bool { return true }
+
 // Report implements [egress.Reporter].
 func (r *servedRange) Report(sequence uint64, code core.StreamCode) bool {
 	r.x.mu.Lock()

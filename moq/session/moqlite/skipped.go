@@ -2,6 +2,7 @@ package moqlite
 
 import (
 	"bufio"
+	"cmp"
 	"math"
 
 	"github.com/moqmesh/moqmesh/moq/session/core"
@@ -12,7 +13,8 @@ import (
 
 // A publisher on moq-lite skips groups in silence, and a gap in their numbers need not be a loss. So our relays ask to be
 // told, with extensionSkips; docs/reference/objects.md has the format. SUBSCRIBE_DROP cannot do that: it
-// counts in place of a stream, while we also report streams whose header may have arrived.
+// counts in place of a stream, while we also report streams whose header may have arrived. Other viewers on 06 get
+// SUBSCRIBE_DROP for the groups that have had no stream.
 
 const (
 	// answerSkipped precedes the number of a group that is left out or cut short, and the stream code that says why.
@@ -24,14 +26,23 @@ const (
 )
 
 // WantsReports implements [egress.Reporter].
-func (v *served) WantsReports() bool { return closed(v.s.setupc) && v.s.peerExtensions.skips }
+func (v *served) WantsReports() bool { return v.skips || v.s.v >= lite.V06 && !v.objects }
+
+// WantsResets implements [egress.Reporter].
+func (v *served) WantsResets() bool { return v.skips }
 
 // Report implements [egress.Reporter].
 func (v *served) Report(sequence uint64, code core.StreamCode) bool {
 	if len(v.answers) >= maxAnswers {
 		return false
 	}
-	v.answers = wire.AppendVarint(wire.AppendVarint(append(v.answers, answerSkipped), min(sequence, wire.MaxVarint)), uint64(code))
+	sequence = min(sequence, wire.MaxVarint)
+	if v.skips {
+		v.answers = wire.AppendVarint(wire.AppendVarint(append(v.answers, answerSkipped), sequence), uint64(code))
+		return true
+	}
+	reason := cmp.Or(code, core.StreamExpired) // 0 would declare the number unused
+	v.answers = lite.SubscribeDrop{First: sequence, Last: sequence, Code: uint64(reason)}.Append(v.answers, v.s.v)
 	return true
 }
 

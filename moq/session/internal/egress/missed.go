@@ -21,6 +21,8 @@ const (
 type Reporter interface {
 	// WantsReports reports whether the peer understands that message. If not, it learns nothing of such groups.
 	WantsReports() bool
+	// WantsResets reports whether that includes groups whose stream was reset, and not only those that have had none.
+	WantsResets() bool
 	// Report queues the message for the next Settle. It returns false if too many are waiting.
 	Report(sequence uint64, code core.StreamCode) bool
 }
@@ -111,7 +113,7 @@ func (v *Delivery) giveUp(g *groupSender, code core.StreamCode) {
 	g.stream.Reset(code)
 	g.moving.Lock()
 	defer g.moving.Unlock()
-	v.sub.Miss(&g.r, moq.ErrExpired)
+	v.missReset(g, moq.ErrExpired)
 }
 
 // passOnFailure resets a stream whose group has ended early. The header of a group of frames may not even have been
@@ -119,6 +121,13 @@ func (v *Delivery) giveUp(g *groupSender, code core.StreamCode) {
 func (v *Delivery) passOnFailure(g *groupSender, err error) {
 	g.stream.Reset(StreamCode(err))
 	if !g.subgroup {
+		v.missReset(g, err)
+	}
+}
+
+// missReset has a stream that was reset reported, unless the peer would then count its group twice.
+func (v *Delivery) missReset(g *groupSender, err error) {
+	if reporter, ok := v.peer.(Reporter); !ok || g.subgroup || reporter.WantsResets() {
 		v.sub.Miss(&g.r, err)
 	}
 }
