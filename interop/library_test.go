@@ -32,6 +32,16 @@ func python(t *testing.T, args ...string) *exec.Cmd {
 	return cmd
 }
 
+// aiomoqt prepares a command of an aiomoqt that speaks a draft.
+func aiomoqt(t *testing.T, draft string, args ...string) *exec.Cmd {
+	t.Helper()
+	cmd := python(t, args...)
+	if draft == "14" {
+		cmd.Env = append(cmd.Env, "PYTHONPATH=.draft14:.packages")
+	}
+	return cmd
+}
+
 // pythonDrafts are those of MoQ Transport that aiomoqt speaks.
 var pythonDrafts = []string{"14", "16", "18", "20", "22"}
 
@@ -80,7 +90,7 @@ func (c libraryClient) command(t *testing.T, r *testrelay.Relay, root, name stri
 	script := "peer_" + strings.ReplaceAll(c.library, "-", "_") + ".py"
 	switch c.library {
 	case "aiomoqt": // up to draft 16 it ends its session when any namespace goes, so it is shown no others
-		return python(t, script, c.role, r.URL(c.scheme)+root, name, c.draft)
+		return aiomoqt(t, c.draft, script, c.role, r.URL(c.scheme)+root, name, c.draft)
 	case "moq-lite":
 		cmd := python(t, script, c.role, r.URL(c.scheme), root+"/"+name)
 		cmd.Env = append(cmd.Env, "PYTHONPATH=.moq-lite") // it needs another moq-ffi than moq-rs

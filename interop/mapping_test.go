@@ -75,7 +75,7 @@ func (m mapping) check(t *testing.T, film, draft string, origin, edge *testrelay
 	root := testproc.Unique("mapping") // up to draft 16 aiomoqt ends its session when any namespace goes
 	start := func(tool string, r *testrelay.Relay, flags ...string) objectList {
 		args := []string{"media_aiomoqt.py", tool, r.URL("moqt") + root, "-k", "-N", "cam", "--draft", draft, "-t", "600"}
-		process, file := testproc.ToFile(t, tool, python(t, append(args, flags...)...))
+		process, file := testproc.ToFile(t, tool, aiomoqt(t, draft, append(args, flags...)...))
 		return objectList{process, file}
 	}
 	publisher := start("pub_media", origin, append(strings.Fields(m.flags), "--mp4", film, "--loop")...)

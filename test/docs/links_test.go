@@ -26,7 +26,7 @@ func TestLinksLeadSomewhere(t *testing.T) {
 		if err != nil {
 			return err
 		}
-		if d.IsDir() && (d.Name() == "node_modules" || d.Name() == ".git") {
+		if d.IsDir() && (d.Name() == "node_modules" || d.Name() == ".git" || d.Name() == ".packages" || d.Name() == ".draft14") {
 			return fs.SkipDir
 		}
 		if filepath.Ext(name) != ".md" {
