@@ -14,12 +14,17 @@ import (
 // learnt of a broadcast need that time.
 const quiet = time.Second
 
+// maxIdle bounds the sum of such pauses. It lets a new viewer ask for a catalog and then for its tracks, but one that keeps asking
+// for tracks that have ended cannot hold the session open.
+const maxIdle = 3 * quiet
+
 // Shutdown ends the session after everything has been written and the tracks are finished
 // ([moq.TrackWriter.Finish]). It waits until the relay has received all that it has requested, or
 // requests within a second, and returns nil. If the session breaks or ctx ends first, it returns an
 // error with the tracks that are incomplete. A track that is not finished is live, and Shutdown
 // waits for it until ctx ends.
 //
+// It waits for new requests for three seconds in all, however often they come.
 // Data that nobody requests is not sent. Cancelling the context of Run or returning from main ends
 // the session immediately, and unsent data is lost.
 func (c *Client) Shutdown(ctx context.Context) error {
@@ -59,9 +64,11 @@ func (c *Client) pending() bool {
 
 // settle waits until nothing has been pending for a while.
 func (c *Client) settle(ctx, conn context.Context) {
-	tick := time.NewTicker(quiet / 20)
+	const step = quiet / 20
+	tick := time.NewTicker(step)
 	defer tick.Stop()
-	for idle := time.Now(); ctx.Err() == nil && conn.Err() == nil && time.Since(idle) < quiet; {
+	var paused time.Duration
+	for idle := time.Now(); ctx.Err() == nil && conn.Err() == nil && time.Since(idle) < quiet && paused < maxIdle; {
 		select {
 		case <-tick.C:
 		case <-ctx.Done():
@@ -69,6 +76,8 @@ func (c *Client) settle(ctx, conn context.Context) {
 		}
 		if c.pending() {
 			idle = time.Now()
+		} else {
+			paused += step
 		}
 	}
 }

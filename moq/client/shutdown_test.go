@@ -6,8 +6,11 @@ import (
 	"fmt"
 	"strings"
 	"testing"
+	"testing/synctest"
 	"time"
 
+	"github.com/moqmesh/moqmesh/internal/test/simlink"
+	"github.com/moqmesh/moqmesh/internal/timing"
 	"github.com/moqmesh/moqmesh/moq"
 	"github.com/moqmesh/moqmesh/moq/client"
 	"github.com/moqmesh/moqmesh/moq/session"
@@ -174,4 +177,30 @@ func TestShutdownSaysWhatIsMissing(t *testing.T) {
 	if err := c.Shutdown(ctx); !errors.Is(err, context.DeadlineExceeded) || !strings.Contains(err.Error(), "cam data") {
 		t.Errorf("Shutdown() = %v, want one that names the track", err)
 	}
+}
+
+// A restream asks for a broadcast that has ended twice a second, for as long as that is announced.
+func TestShutdownEndsAlthoughAViewerKeepsAsking(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		r := simulate(t, lite.V06, 1, session.Limits{})
+		publisher := r.join(t, "moqt", simlink.Line{Delay: 50 * time.Millisecond}, lite.RolePublisher)
+		track := publisher.publish(t)
+		if err := track.WriteGroup(0, moq.Frame{Payload: []byte("last")}); err != nil {
+			t.Fatal(err)
+		}
+		track.Finish()
+		b := r.join(t, "moqt", clean, lite.RoleSubscriber).find(t)
+		ctx, cancel := context.WithTimeout(t.Context(), time.Minute)
+		defer cancel()
+		go func() {
+			for timing.Sleep(ctx, 500*time.Millisecond) == nil {
+				for range client.Frames(ctx, b, moq.TrackKey{Name: "v"}, moq.SubscribeOptions{}) {
+				}
+			}
+		}()
+		began := time.Now()
+		if err := publisher.Shutdown(ctx); err != nil || time.Since(began) > 5*time.Second {
+			t.Errorf("Shutdown() = %v after %v, want nil within 5 s", err, time.Since(began))
+		}
+	})
 }
