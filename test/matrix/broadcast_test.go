@@ -131,11 +131,6 @@ func (b *broadcast) report(t *testing.T) (lag time.Duration, log string) {
 // awaitRecording waits until all runs have ended.
 func (b *broadcast) awaitRecording(t *testing.T) {
 	await(t, "the show ends", b.sentc)
-	b.awaitEndOfRuns(t)
-}
-
-// awaitEndOfRuns is awaitRecording for a sender.
-func (b *broadcast) awaitEndOfRuns(t *testing.T) {
 	testproc.Eventually(t, "the recording ends", func() error {
 		_, list := get(t.Context(), "http://"+b.site.archive+"/recordings/"+b.name)
 		if !bytes.Contains(list, []byte(`"live":false`)) || bytes.Contains(list, []byte(`"live":true`)) {

@@ -5,6 +5,7 @@ package matrix
 import (
 	"context"
 	"encoding/json"
+	"errors"
 	"net/http"
 	"slices"
 	"strings"
@@ -21,7 +22,7 @@ import (
 )
 
 // sparseEvents are those that do not depend on what only our publishers write.
-var sparseEvents = []string{"nothing", "audio holes"}
+var sparseEvents = []string{"nothing", "audio holes", "new format"}
 
 // sparseWay is a publisher that leaves out group numbers. Like that of moq-dev/moq, it has short groups of audio and no HLS index.
 func sparseWay(seed int) way {
@@ -67,7 +68,7 @@ func sendRenumbered(t *testing.T, b *broadcast, k take, numbers testnumbers.Numb
 	opts := &client.Options{TLS: transport.Pinned(nil, b.site.relay.Fingerprint), Prepare: prepare}
 	ctx, hangUp := context.WithCancel(t.Context())
 	defer hangUp()
-	_, err = client.Publish(ctx, b.site.relay.URL("moqt"), b.name, opts)
+	p, err := client.Publish(ctx, b.site.relay.URL("moqt"), b.name, opts)
 	must(t, err)
 	out, in := testproc.Pipe(t)
 	read := make(chan error, 1)
@@ -78,7 +79,7 @@ func sendRenumbered(t *testing.T, b *broadcast, k take, numbers testnumbers.Numb
 	must(t, <-read)
 	must(t, r.writer.Close())
 	r.copying.Wait()
-	b.awaitEndOfRuns(t) // Close would wait for as long as the archive asks for an MSF catalog
+	must(t, p.Close())
 }
 
 func (r *renumberer) Sample(t *media.Track, s media.Sample) error {
@@ -137,6 +138,9 @@ func (r *renumberer) copyGroups(sub *moq.Subscription, w *moq.TrackWriter) error
 		var out *moq.GroupWriter
 		for n := 1; ; n++ {
 			f, more, err := in.ReadFrame(r.t.Context())
+			if name == media.HangCatalog && errors.Is(err, moq.ErrExpired) { // a newer version follows
+				more, err = false, nil
+			}
 			if more && name == media.HangCatalog {
 				f.Payload, err = r.foreign(f.Payload)
 			}

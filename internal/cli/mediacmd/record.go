@@ -134,11 +134,29 @@ func (s *subscribe) recordTracks(ctx context.Context, inits map[string][]byte, c
 	ctx, cancel := context.WithCancel(ctx)
 	arrivals := make(chan arrival, 64)
 	g, ctx := errgroup.WithContext(ctx)
-	defer func() { _ = g.Wait() }() // its error is the cause of ctx
-	defer cancel()
 	for name, init := range inits {
 		g.Go(func() error { return s.listen(ctx, name, init, arrivals) })
 	}
+	add := func(a arrival) error {
+		m.frame(0, len(a.frame))
+		return s.recorder.Add(time.Now(), a.track, a.frame)
+	}
+	defer func() {
+		cancel()
+		go func() {
+			_ = g.Wait() // its error is the cause of ctx
+			close(arrivals)
+		}()
+		// The next subscription begins with the last group that was read, so frames that are still waiting may not come again.
+		var failed error
+		for a := range arrivals {
+			init, listed := next[a.track]
+			if reformatted := listed && !bytes.Equal(init, inits[a.track]); failed == nil && !a.end && !reformatted && !s.enough(m) {
+				failed = add(a)
+			}
+		}
+		err = cmp.Or(err, failed)
+	}()
 	tick := time.NewTicker(100 * time.Millisecond)
 	defer tick.Stop()
 	var over, drained <-chan time.Time
@@ -149,8 +167,7 @@ func (s *subscribe) recordTracks(ctx context.Context, inits map[string][]byte, c
 		select {
 		case a := <-arrivals:
 			if !a.end {
-				m.frame(0, len(a.frame))
-				err = s.recorder.Add(time.Now(), a.track, a.frame)
+				err = add(a)
 				break
 			}
 			ended[a.track] = true
@@ -178,34 +195,28 @@ func (s *subscribe) recordTracks(ctx context.Context, inits map[string][]byte, c
 	return nil, err
 }
 
-// listen passes on the frames of a track, and its end.
+// listen passes on the frames of a track, and its end. The caller takes them until listen has returned.
 func (s *subscribe) listen(ctx context.Context, track string, segment []byte, to chan<- arrival) error {
 	init, err := cmaf.ParseInit(segment)
 	if err != nil {
 		return err
 	}
 	repackage := s.repackager(track, init)
-	send := func(a arrival) error {
-		select {
-		case to <- a:
-			return nil
-		case <-ctx.Done():
-			return context.Cause(ctx)
-		}
-	}
 	var groups feed.GroupCount
 	for f, err := range s.follower.Frames(ctx, track, s.options()) {
-		if err == nil {
-			if groups.Skips(f.Group, f.Gap != nil) {
-				s.warnings.Warn(media.Warning{
-					Kind: media.WarnDamaged, Reason: fmt.Sprintf("track %q: groups are missing", track), Advice: s.warnings.gapAdvice(),
-				})
-			}
-			err = send(arrival{track: track, frame: repackage(f)})
-		}
 		if err != nil {
 			return err
 		}
+		if groups.Skips(f.Group, f.Gap != nil) {
+			s.warnings.Warn(media.Warning{
+				Kind: media.WarnDamaged, Reason: fmt.Sprintf("track %q: groups are missing", track), Advice: s.warnings.gapAdvice(),
+			})
+		}
+		to <- arrival{track: track, frame: repackage(f)}
+		if ctx.Err() != nil {
+			return context.Cause(ctx)
+		}
 	}
-	return send(arrival{track: track, end: true})
+	to <- arrival{track: track, end: true}
+	return nil
 }

@@ -2,12 +2,15 @@ package mediacmd
 
 import (
 	"errors"
+	"fmt"
 	"io"
 	"log/slog"
 	"strings"
 	"testing"
 	"testing/synctest"
 	"time"
+
+	"github.com/quic-go/quic-go/quicvarint"
 
 	"github.com/moqmesh/moqmesh/internal/cli"
 	"github.com/moqmesh/moqmesh/internal/demo"
@@ -138,6 +141,62 @@ func TestRecordDrainsReplacedTrack(t *testing.T) {
 		}
 		if must(<-ended); !strings.Contains(file.String(), "last frame") {
 			t.Error("the last frame is missing")
+		}
+	})
+}
+
+// slowFile takes 10 ms for each write.
+type slowFile struct{ strings.Builder }
+
+func (f *slowFile) Write(p []byte) (int, error) {
+	time.Sleep(10 * time.Millisecond)
+	return f.Builder.Write(p)
+}
+
+// A track continues at the last group that was read, so frames of earlier groups do not come again.
+func TestRecordKeepsWaitingFramesAtANewCatalog(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		must := func(err error) {
+			t.Helper()
+			if err != nil {
+				t.Fatal(err)
+			}
+		}
+		s := newSubscribe()
+		must(s.Parse([]string{"moqt://127.0.0.1:1/a.hang", "--media", "--once"}))
+		l, err := s.conn.link(t.Context(), lite.RoleSubscriber, true, io.Discard)
+		must(err)
+		s.warnings.log = slog.New(slog.DiscardHandler)
+		b, tracks := moq.NewBroadcast(l.cfg.Origin.Cache(), nil), make(map[string]*moq.TrackWriter)
+		for _, name := range []string{media.HangCatalog, "a", "b"} {
+			tracks[name], err = b.Create(name, moq.TrackInfo{MaxAge: time.Minute, Timescale: 1_000_000})
+			must(err)
+		}
+		l.cfg.Origin.Publish(s.name, b)
+		var file slowFile
+		ended := make(chan error)
+		go func() { ended <- s.follow(t.Context(), l, &printer{w: &file, meter: new(meter)}) }()
+		list := func(group uint64, renditions string) {
+			must(tracks[media.HangCatalog].WriteGroup(group, moq.Frame{Payload: []byte(`{"audio":{"renditions":{` + renditions + `}}}`)}))
+			time.Sleep(100 * time.Millisecond)
+		}
+		const opus, frames = `{"codec":"opus","numberOfChannels":1}`, 100
+		list(0, `"a":`+opus)
+		for i := range uint64(frames) {
+			payload := fmt.Appendf(quicvarint.Append(nil, i*20_000), "\xf8frame %d.", i)
+			must(tracks["a"].WriteGroup(i, moq.Frame{Timestamp: i * 20_000, Payload: payload}))
+			synctest.Wait()
+		}
+		list(1, `"a":`+opus+`,"b":`+opus)
+		time.Sleep(2 * time.Second)
+		for _, track := range tracks {
+			track.Finish()
+		}
+		must(<-ended)
+		for i := range frames {
+			if n := strings.Count(file.String(), fmt.Sprintf("frame %d.", i)); n != 1 {
+				t.Fatalf("frame %d was written %d times", i, n)
+			}
 		}
 	})
 }
