@@ -54,7 +54,7 @@ export class Film extends EventTarget {
       stopped: () => this.#paused || this.#suspended,
       came: (bytes) => this.#say("came", bytes),
       begin: (kind) => this.#say("begin", kind),
-      reject: (rendition) => this.#reject(rendition),
+      reject: (rendition, reason) => this.#reject(rendition, reason),
       foreign: () => this.#followForeign(),
     });
     this.quality.hidden = document.hidden;
@@ -294,11 +294,12 @@ export class Film extends EventTarget {
     return decision;
   }
 
-  /** Goes on with another codec, or says that there is none. @param {import("./catalog.js").Rendition} rendition */
-  #reject(rendition) {
+  /** Goes on with another codec, or says that there is none. @param {import("./catalog.js").Rendition} rendition
+   * @param {string} [reason] if it is not the codec */
+  #reject(rendition, reason) {
     const { rejected } = this.#renditions;
     rejected.add(rendition.codec);
-    if (this.#list(rendition.kind).every((r) => rejected.has(r.codec))) return this.#say("failed", rendition);
+    if (this.#list(rendition.kind).every((r) => rejected.has(r.codec))) return this.#say("failed", { ...rendition, reason });
     this.#choose();
   }
 

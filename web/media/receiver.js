@@ -45,7 +45,7 @@ const PRIORITY = { audio: 200, video: 128 };
  * @property {() => boolean} stopped no frame is wanted
  * @property {(bytes: number) => void} came a frame has arrived
  * @property {(kind: "video" | "audio") => void} begin another rendition is about to play
- * @property {(rendition: Rendition) => void} reject the engine does not decode it, or its group numbers are too high
+ * @property {(rendition: Rendition, reason?: string) => void} reject it cannot be played; without a reason, the engine does not decode it
  * @property {() => void} foreign a group of another publisher has come */
 
 /** Whether a frame precedes the position at which its track took over. The engine would treat it as late, and grow the jitter buffer.
@@ -259,7 +259,7 @@ export class Receiver {
         }
       } catch (err) {
         const name = /** @type {Error | undefined} */ (err)?.name;
-        if (name === "NotSupportedError" && !over) return this.#owner.reject(rendition);
+        if (name === "NotSupportedError" && !over) return this.#owner.reject(rendition, "its group numbers reach 2^53");
         // not there yet, or no more; whether a track that broke off is gone, the next subscription shows
         const broken = name === "BrokenTrackError";
         if (!broken && isRemote(rendition) && !over && !link.signal.aborted) this.#renditions.failed(performance.now(), rendition);

@@ -52,8 +52,10 @@ export class Screen {
     this.film = new Film(this.#engine);
     this.film.addEventListener("came", (event) => this.#meter.came(performance.now(), /** @type {CustomEvent} */ (event).detail));
     this.film.addEventListener("failed", (event) => {
-      const { kind, codec } = /** @type {CustomEvent} */ (event).detail;
-      this.#failed(kind, codec);
+      const { kind, codec, reason } = /** @type {CustomEvent<{ kind: "video" | "audio", codec: string, reason?: string }>} */ (event).detail;
+      if (!reason) return this.#failed(kind, codec);
+      this.failures[kind] = reason; // another engine would not help
+      this.#changed();
     });
     this.film.addEventListener("begin", (event) => { this.failures[/** @type {CustomEvent<"video" | "audio">} */ (event).detail] = ""; });
     this.film.addEventListener("end", () => {

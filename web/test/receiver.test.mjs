@@ -87,15 +87,15 @@ test("a group of audio that was passed over is not kept as complete", async (t) 
   assert.deepEqual([recent.get(0).complete, recent.get(1).complete], [false, true]);
 });
 
-test("a track whose group numbers are too high is rejected", async (t) => {
+test("a track whose group numbers are too high is rejected for that reason", async (t) => {
   const rejected = [], engine = { async begin() {}, open: () => [], needs: () => false, forget() {} };
-  const receiver = new Receiver(engine, new Renditions(), { buffer: () => 0, stopped: () => false, begin() {}, reject: (r) => rejected.push(r) });
+  const receiver = new Receiver(engine, new Renditions(), { buffer: () => 0, stopped: () => false, begin() {}, reject: (...a) => rejected.push(a) });
   const track = { close() {}, [Symbol.asyncIterator]: () => ({ next: () => Promise.reject(new DOMException("", "NotSupportedError")) }) };
   receiver.connection = { session: { subscribe: async () => track }, link: { signal: new AbortController().signal }, broadcast: "cam" };
   t.after(() => receiver.leaveAll());
   receiver.take("video", HIGH);
   await calm();
-  assert.deepEqual(rejected, [HIGH]);
+  assert.deepEqual(rejected, [[HIGH, "its group numbers reach 2^53"]]);
 });
 
 const ENGLISH = { kind: "audio", name: "en" }, GERMAN = { kind: "audio", name: "de" };

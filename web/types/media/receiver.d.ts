@@ -40,9 +40,9 @@ export type Owner = {
      */
     begin: (kind: "video" | "audio") => void;
     /**
-     * the engine does not decode it, or its group numbers are too high
+     * it cannot be played; without a reason, the engine does not decode it
      */
-    reject: (rendition: Rendition) => void;
+    reject: (rendition: Rendition, reason?: string) => void;
     /**
      * a group of another publisher has come
      */
