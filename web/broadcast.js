@@ -171,6 +171,7 @@ export class TrackWriter {
   /** Rings with each group, frame and end. */
   bell = new Bell();
   #next = 0;
+  #unused = 0; // how many numbers were declared so
   #history;
   #failure = /** @type {unknown} */ (null);
 
@@ -195,11 +196,15 @@ export class TrackWriter {
     group.close();
   }
 
-  /** Ends the group before, and begins another. @param {number} [sequence] higher than those before */
-  group(sequence = this.#next) {
+  /** Ends the group before, and begins another. @param {number} [sequence] higher than those before, and below 2^53
+   * @param {{ skip?: boolean }} [options] skip: declares the numbers since the group before unused, so that nobody waits for them */
+  group(sequence = this.#next, { skip = false } = {}) {
     if (this.#failure) throw this.#failure;
     if (sequence < this.#next) throw new Error(`group ${sequence} comes after ${this.#next - 1}`);
     const before = this.groups.at(-1), group = new GroupWriter(sequence, this.bell);
+    group.unused = skip ? sequence - this.#next : 0;
+    this.#unused += group.unused;
+    group.rank = sequence - this.#unused;
     if (before) {
       before.close();
       before.after = group;
@@ -238,6 +243,10 @@ export class GroupWriter {
   over = false;
   /** The group that came next. */
   after = /** @type {GroupWriter | null} */ (null);
+  /** How many numbers directly below its own are declared unused. */
+  unused = 0;
+  /** Its number, less all unused ones below. */
+  rank = 0;
   #bell;
 
   /** @param {number} sequence @param {Bell} bell of its track */

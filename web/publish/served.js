@@ -5,7 +5,13 @@ import { clock } from "../chooser/clock.js";
 import { indexFrom } from "../messages/search.js";
 
 /** The stream type of groups, answers to SUBSCRIBE, and codes of streams that are given up (sections 4, 8 and 13). */
-const GROUP = 0, START = 0, END = 1, CANCELLED = 1, EXPIRED = 0x34;
+const GROUP = 0, START = 0, END = 1, DROP = 2, CANCELLED = 1, EXPIRED = 0x34;
+
+/** The code of SUBSCRIBE_DROP by which our relays tell unused numbers from stale groups. */
+const UNUSED = 268;
+
+/** How many declarations of unused numbers may wait for the relay. It takes further numbers for lost groups. */
+const MAX_UNTOLD = 4096;
 
 /** How many groups of a subscription are sent at a time; the others wait. */
 const MAX_SENDING = 64;
@@ -49,7 +55,9 @@ export class Served {
   #sending = /** @type {Map<import("../broadcast.js").GroupWriter, { over: AbortController, done: Promise<void> }>} */ (new Map());
   #left = false; // the relay wants no more
   #listening = Promise.resolve(); // until the relay has left
-  #first = -1; // the first group that was sent
+  #first = -1; // the number that START has named
+  #unused = 0; // how many numbers were declared since
+  #untold = 0; // declarations that are being written
   #delivered = 0; // how many groups were sent whole
 
   /** @param {import("../broadcast.js").TrackWriter} track @param {number} id @param {Pick<WebTransport, "createUnidirectionalStream">} transport */
@@ -74,12 +82,13 @@ export class Served {
         const group = track.groups[i];
         if (this.#left || group.sequence > this.#wanted.end) break;
         this.#next = group.sequence + 1;
-        if (this.#stale(group)) continue;
-        if (this.#first < 0) {
-          this.#first = group.sequence;
-          writer.write(answer(START, group.sequence)).catch(() => {}); // #listen notices as well
+        const stale = this.#stale(group), { start } = this.#wanted;
+        if (this.#first < 0 && !stale) {
+          this.#first = start < 0 ? group.sequence : Math.max(group.sequence - group.unused, start); // the relay misses nothing there
+          writer.write(answer(START, this.#first)).catch(() => {}); // #listen notices as well
         }
-        this.#send(group);
+        if (this.#first >= 0) this.#declare(writer, Math.max(group.sequence - group.unused, this.#first), group.sequence - 1);
+        if (!stale) this.#send(group);
       }
       for (const [group, { over }] of this.#sending) {
         if (over.signal.aborted || !(this.#left || this.#stale(group))) continue;
@@ -100,10 +109,20 @@ export class Served {
   /** Resolves when the session may close, after run. A relay cannot tell a group that was left out from a late one, so it
    * waits for that before it ends its side. If the session closes first, the relay takes the track for broken. */
   async confirmed() {
-    if (this.#first < 0 || this.#delivered >= this.#next - this.#first) return;
+    if (this.#first < 0 || this.#delivered + this.#unused >= this.#next - this.#first) return;
     const left = new AbortController();
     this.#listening.then(() => left.abort());
     await clock.sleep(CONFIRM_TIMEOUT, left.signal);
+  }
+
+  /** Tells the relay of unused numbers, if there are any.
+   * @param {WritableStreamDefaultWriter<Uint8Array>} writer @param {number} first @param {number} last */
+  #declare(writer, first, last) {
+    if (first > last || this.#untold >= MAX_UNTOLD) return;
+    this.#unused += last + 1 - first;
+    this.#untold++;
+    const message = new Writer().varint(DROP).message((m) => m.varint(first).varint(last).varint(UNUSED)).done();
+    writer.write(message).then(() => this.#untold--, () => {});
   }
 
   /** Reads what the relay wants: a range of groups, and how old they may be. @param {import("../bytes.js").Cursor} m */
@@ -149,7 +168,7 @@ export class Served {
   /** @param {import("../broadcast.js").GroupWriter} group @param {AbortSignal} signal ends it */
   async #copy(group, signal) {
     // What is newest goes first, of what is most urgent.
-    const sendOrder = this.#track.info.priority * 2 ** 32 + group.sequence;
+    const sendOrder = this.#track.info.priority * 2 ** 32 + group.rank;
     let stream = null;
     while (!stream && !signal.aborted) {
       stream = await this.#transport.createUnidirectionalStream({ sendOrder }).catch(() => clock.sleep(OPEN_RETRY, signal));

@@ -118,6 +118,21 @@ test("who comes back gets the group before, if it asks for that", async () => {
   assert.deepEqual((await Promise.all(relay.streams.map(groupOf))).map(([, sequence]) => sequence), [2, 3]);
 });
 
+test("unused numbers are declared from the start that the relay asks for", async () => {
+  const { track, relay, broadcast } = published(), high = 2 ** 52;
+  for (const number of [0, 100, 101, high]) track.group(number, { skip: true }).write(0, Buffer.from("x"));
+  const { reader } = relay.subscribe("room/alice", "data", { start: 1 + 50 }), answers = [];
+  await calm();
+  const closed = broadcast.close();
+  while (await reader.more()) {
+    const answer = [await reader.varint()];
+    for (const m = await reader.message(); m.left > 0;) answer.push(m.varint());
+    answers.push(answer);
+  }
+  assert.deepEqual(answers, [[0, 50], [2, 50, 99, 268], [2, 102, high - 1, 268], [1, high + 1]]);
+  await closed;
+});
+
 test("a burst arrives whole, though streams are refused at times", async () => {
   const { track, relay, broadcast } = published(), open = relay.createUnidirectionalStream.bind(relay);
   let attempts = 0;

@@ -60,8 +60,11 @@ export declare class TrackWriter {
      *   UTF-8
      * @param {number} [timestamp] in whole units of the timescale; by default the time since 1970 */
     write(payload: string | ArrayBuffer | ArrayBufferView, timestamp?: number): void;
-    /** Ends the group before, and begins another. @param {number} [sequence] higher than those before */
-    group(sequence?: number): GroupWriter;
+    /** Ends the group before, and begins another. @param {number} [sequence] higher than those before, and below 2^53
+     * @param {{ skip?: boolean }} [options] skip: declares the numbers since the group before unused, so that nobody waits for them */
+    group(sequence?: number, { skip }?: {
+        skip?: boolean;
+    }): GroupWriter;
     /** The sequence of the next group. */
     get next(): number;
     /** No group follows. @param {unknown} [failure] what later writes throw */
@@ -75,6 +78,10 @@ export declare class GroupWriter {
     over: boolean;
     /** The group that came next. */
     after: GroupWriter | null;
+    /** How many numbers directly below its own are declared unused. */
+    unused: number;
+    /** Its number, less all unused ones below. */
+    rank: number;
     /** @param {number} sequence @param {Bell} bell of its track */
     constructor(sequence: number, bell: Bell);
     /** @param {number} timestamp in units of the track's timescale @param {Uint8Array} payload that nobody changes any more */
