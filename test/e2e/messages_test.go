@@ -40,7 +40,7 @@ func TestMessagesInBrowser(t *testing.T) {
 // the JavaScript library. test/js/messages.mjs makes and judges them; moq/client has the same test for Go.
 func TestRandomMessages(t *testing.T) {
 	node := testtool.Node(t)
-	for seed := range testtool.Rounds(1, 1, 40) {
+	for seed := range testtool.Rounds(1, 3, 40) {
 		t.Run(strconv.Itoa(seed), func(t *testing.T) {
 			mesh := testrelay.StartMesh(t, map[string]testrelay.Plan{"a": {}, "b": {Dials: []string{"a"}}})
 			cmd := exec.CommandContext(t.Context(), node, testtool.Root("test/js/messages.mjs"),

@@ -11,7 +11,7 @@ import { setTimeout as sleep } from "node:timers/promises";
 import { Broadcast } from "../../web/broadcast.js";
 import { publish, subscribe } from "../../web/messages.js";
 import { connect } from "../../web/moq.js";
-import { seeded } from "../../web/test/seeded.mjs";
+import { groupNumbers, seeded } from "../../web/test/seeded.mjs";
 
 /** Maximum ages in milliseconds. Under the long one nothing expires during a run, however busy the machine is. */
 const AGES = { lasting: 600_000, fleeting: 200 };
@@ -21,6 +21,9 @@ const TIMEOUT = 60_000;
 
 const [seed, a, b] = process.argv.slice(2), urls = { a, b };
 const { below, pick } = seeded(Number(seed));
+const numbers = groupNumbers(Number(seed), 10_000);
+// A relay cannot fetch groups whose numbers it has not been told, and its readers count those numbers as missing.
+const sparse = numbers.at(-1) >= numbers.length;
 const answers = createInterface({ input: process.stdin })[Symbol.asyncIterator]();
 const someRelays = () => pick([[a], [b], [a, b], [b, a]]);
 const log = (...words) => console.error(Math.round(performance.now()), ...words);
@@ -49,7 +52,16 @@ class Author {
 	write(count, size = 0) {
 		log(this.name, this.id, "writes", count, "from", this.written);
 		for (let i = 0; i < count; i++, this.written++) {
-			for (const track of this.tracks) track.write(`${this.id} ${this.written} ${"x".repeat(size)}`);
+			const text = `${this.id} ${this.written} ${"x".repeat(size)}`, number = numbers[this.written];
+			for (const track of this.tracks) {
+				if (number === track.next) {
+					track.write(text);
+					continue;
+				}
+				const group = track.group(number, { skip: true });
+				group.write(Math.round(performance.timeOrigin + performance.now()), new TextEncoder().encode(text));
+				group.close();
+			}
 		}
 	}
 }
@@ -77,10 +89,11 @@ class Judge {
 			if (replaced) this.next = 0;
 			const skipped = number - this.next, told = gap?.groups ?? 0;
 			// A gap also counts the group before it if only the end of that has not arrived.
-			const covered = told >= skipped && (replaced || told <= skipped + 1);
+			const most = sparse ? numbers[number] - (numbers[this.next - 1] ?? 0) : skipped + 1;
+			const covered = told >= skipped && (replaced || told <= most);
 			assert.ok(skipped >= 0 && covered, `${this}: got ${number}, gap ${told}`);
 			const lost = replaced ? skipped : told;
-			assert.ok(this.track === "fleeting" || lost === 0, `${this}: got ${number}, though none has expired`);
+			assert.ok(this.track === "fleeting" || sparse || lost === 0, `${this}: got ${number}, though none has expired`);
 			[this.author, this.next, this.missed] = [author, number + 1, this.missed + skipped];
 			if (this.slow && number % 10 === 0) await sleep(15);
 		}

@@ -2,7 +2,7 @@ import assert from "node:assert/strict";
 import { test } from "node:test";
 
 import { Order } from "../messages/order.js";
-import { seeded } from "./seeded.mjs";
+import { groupNumbers, seeded } from "./seeded.mjs";
 
 const LIMITS = { maxAge: 1000, wait: 1000, maxBytes: 1 << 20 }, START = { group: 0, index: 0 };
 
@@ -82,13 +82,16 @@ test("groups that come in any order, in part and more than once, are delivered o
   for (let seed = 0; seed < 200; seed++) {
     const { below } = seeded(seed), order = new Order(LIMITS, START), got = [];
     const lengths = Array.from({ length: 20 }, () => 1 + below(3));
-    order.finish(0, lengths.length);
+    const numbers = groupNumbers(seed, lengths.length);
+    order.finish(0, numbers.at(-1) + 1);
     while (!order.done) {
       const group = below(lengths.length), complete = below(2) === 0;
-      bring(order, 0, group, { frames: complete ? lengths[group] : below(lengths[group] + 1), complete });
+      bring(order, 0, numbers[group], { frames: complete ? lengths[group] : below(lengths[group] + 1), complete });
+      const next = below(lengths.length); // declarations come in any order, too
+      if (numbers[next] - numbers[next - 1] > 1) order.unused(numbers[next - 1] + 1, numbers[next] - 1);
       got.push(drain(order, 0));
     }
-    const want = lengths.flatMap((length, group) => Array.from({ length }, (_, index) => `${group}.${index}`));
+    const want = lengths.flatMap((length, group) => Array.from({ length }, (_, index) => `${numbers[group]}.${index}`));
     assert.equal(got.filter((text) => text).join(" "), want.join(" "), `seed ${seed}`);
   }
 });
