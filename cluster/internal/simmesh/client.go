@@ -15,11 +15,12 @@ import (
 
 // member is a client of a relay.
 type member struct {
-	origin *moq.Origin
-	served session.Counters // of the relay's end of the session
-	socket *simlink.Host
-	client *client.Client
-	leave  func() // closes the session and waits for its end
+	origin  *moq.Origin
+	served  session.Counters // of the relay's end of the session
+	fetched *fetchLog        // nil unless it is the publisher of a script
+	socket  *simlink.Host
+	client  *client.Client
+	leave   func() // closes the session and waits for its end
 }
 
 // attach connects a client to a relay.

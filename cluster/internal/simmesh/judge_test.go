@@ -45,6 +45,18 @@ func TestChecksCanFail(t *testing.T) {
 		j.m.check(err)
 		j.m.t.Cleanup(s.Close)
 	}
+	fetchUnused := func(j *judge) {
+		w := firstWriter(j, simscript.Video)
+		w.sent = append(w.sent, make([]time.Duration, 2*w.groupSize)...) // the judge takes numbers for declared that are not
+		b, _, err := j.m.Relay("o").origin.Find(j.paths[0], moq.Reader{})
+		j.m.check(err)
+		track, err := b.Hold(moq.TrackKey{Name: simscript.Video})
+		j.m.check(err)
+		j.m.t.Cleanup(track.Drop)
+		f, err := track.Fetch(j.m.t.Context(), w.numbers.Number(uint64((len(w.sent)-1)/w.groupSize))-1, 0, 0)
+		j.m.check(err)
+		j.m.t.Cleanup(f.Close)
+	}
 	const hub = "set trees=1; link x-o; link x-a; relay a cents=0; 1 view x;" // x and e pull through a
 	const standby = "0.5 pub e cost=10000000;"
 	for _, tt := range []struct {
@@ -59,6 +71,7 @@ func TestChecksCanFail(t *testing.T) {
 		{Exit, "", func(j *judge) { firstWriter(j, simscript.Catalog).track.Finish() }},
 		{Reset, "set tail=5", func(j *judge) { firstWriter(j, simscript.Catalog).track.Abort(moq.ErrCancelled) }},
 		{Lost, "set tail=5", func(j *judge) { skipFrame(j, simscript.Audio) }},
+		{UnusedFetch, "set numbers=1", fetchUnused},
 		{Stall, "", partition},
 		{Stall, "", func(j *judge) { skipFrame(j, simscript.Empty) }},
 		{Unfed, "", partition},

@@ -292,7 +292,11 @@ func (r *Relay) serve(ctx context.Context, in *transport.Incoming) {
 		}
 		conn, cfg.Counters = l.count(conn, side), &l.ends[side].Counters
 	} else {
-		cfg.Counters = &r.m.memberAt(conn.RemoteAddr()).served
+		c := r.m.memberAt(conn.RemoteAddr())
+		cfg.Counters = &c.served
+		if c.fetched != nil {
+			conn = c.fetched.tap(r, conn, in.ALPN)
+		}
 	}
 	s, err := session.Open(ctx, conn, in.ALPN, r.m.accepted(), cfg)
 	if err != nil {

@@ -28,6 +28,7 @@ func (j *judge) sample() {
 	}
 	for _, p := range j.publishers {
 		p.updateHealth(now)
+		j.inspectFetches(p)
 	}
 	for _, v := range j.viewers {
 		v.updateHealth(now)

@@ -30,6 +30,9 @@ type scriptClient struct {
 func (j *judge) connect(s simscript.Step, id uint64, role lite.Role) *scriptClient {
 	c := &scriptClient{step: s, healthySince: map[*Relay]time.Duration{}}
 	c.origin = moq.NewOrigin(id, moq.NewCache(0))
+	if role == lite.RolePublisher {
+		c.fetched = new(fetchLog)
+	}
 	for _, name := range s.Names() {
 		c.relays = append(c.relays, j.m.Relay(name))
 	}

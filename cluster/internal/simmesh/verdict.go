@@ -24,10 +24,11 @@ const (
 
 // Checks while routes change.
 const (
-	Stall    Check = "stall"
-	Unfed    Check = "unfed"
-	Loop     Check = "loop"
-	Stranded Check = "stranded"
+	Stall       Check = "stall"
+	Unfed       Check = "unfed"
+	Loop        Check = "loop"
+	Stranded    Check = "stranded"
+	UnusedFetch Check = "unused"
 )
 
 // Checks while links are narrow.
