@@ -152,6 +152,9 @@ func (q *Queue[T]) pass(now time.Time, s *Slot[T], reason Reason) Verdict[T] {
 	gap := s.gap(reason)
 	gap.Doubtful = reason == Unused || reason == Missing && q.numbering.adjacent == 0 && !s.certain
 	q.Remove(s)
+	if s.state == fetching && s.rest != nil { // or the next number would be fetched and given up, through the whole hole
+		s.rest.refuse()
+	}
 	for s.state == absent && reason == Missing {
 		i, ok := q.find(gap.Last + 1)
 		if !ok {

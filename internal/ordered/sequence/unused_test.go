@@ -54,3 +54,21 @@ func TestLateDeclaration(t *testing.T) {
 		}
 	}
 }
+
+// Each fetch takes one number from a hole, and the reader gives up one at a time. That must not go through the whole hole.
+func TestHoleIsGivenUpWhileItIsFetched(t *testing.T) {
+	for name, pressure := range map[string]Pressure[int]{"stale": {Stale: func(int) bool { return true }}, "full": {Full: true}} {
+		now := time.Now()
+		q := holeUpTo100(now)
+		fetches := 0
+		for q.Len() > 1 {
+			for s, _ := q.Fetch(now); s != nil; s, _ = q.Fetch(now) {
+				fetches++
+			}
+			q.GiveUp(now, pressure)
+		}
+		if fetches > 3*maxRefusals {
+			t.Errorf("%s: %d fetches", name, fetches)
+		}
+	}
+}
