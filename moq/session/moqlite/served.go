@@ -19,7 +19,6 @@ type served struct {
 	stream  core.SendStream // the subscribe stream, for answers
 	objects bool            // it uses the extension for objects
 	tracks  bool            // and that for tracks
-	skips   bool            // and that for skipped groups
 
 	departure atomic.Pointer[error] // see EndWithPublishers; any goroutine can set it
 

@@ -25,11 +25,14 @@ const (
 	maxDropped = 64
 )
 
+// takesSkips reports whether the peer has the extension. Its SETUP can arrive after its first subscription.
+func (s *Session) takesSkips() bool { return closed(s.setupc) && s.peerExtensions.skips }
+
 // WantsReports implements [egress.Reporter].
-func (v *served) WantsReports() bool { return v.skips || v.s.v >= lite.V06 && !v.objects }
+func (v *served) WantsReports() bool { return v.s.takesSkips() || v.s.v >= lite.V06 && !v.objects }
 
 // WantsResets implements [egress.Reporter].
-func (v *served) WantsResets() bool { return v.skips }
+func (v *served) WantsResets() bool { return v.s.takesSkips() }
 
 // Report implements [egress.Reporter].
 func (v *served) Report(sequence uint64, code core.StreamCode) bool {
@@ -37,7 +40,7 @@ func (v *served) Report(sequence uint64, code core.StreamCode) bool {
 		return false
 	}
 	sequence = min(sequence, wire.MaxVarint)
-	if v.skips {
+	if v.s.takesSkips() {
 		v.answers = wire.AppendVarint(wire.AppendVarint(append(v.answers, answerSkipped), sequence), uint64(code))
 		return true
 	}

@@ -128,7 +128,6 @@ func (s *Session) subscribe(ctx context.Context, q *request, m lite.Subscribe, v
 	options := s.options(m.Preferences)
 	options.Relay = q.relay
 	options.Objects = q.objects && !found.b.IsReplay()
-	v.skips = closed(s.setupc) && s.peerExtensions.skips
 	return s.peer.Sender.Deliver(found.b, key, options, v, false)
 }
 
