@@ -1,6 +1,7 @@
 package moq
 
 import (
+	"cmp"
 	"context"
 	"iter"
 	"slices"
@@ -11,7 +12,7 @@ import (
 // out. The track remembers them, so that no reader waits for such a number, fetches it or takes it for a loss.
 
 // maxUnused is how many declarations a track remembers beside one for each group in its cache: 40 s of audio that has a group for
-// each frame. The lowest are forgotten.
+// each frame. The oldest are forgotten.
 const maxUnused = 2048
 
 // GroupRange is consecutive group numbers.
@@ -37,8 +38,9 @@ func (u *unusedSet) search(number uint64) int {
 	return sort.Search(len(u.ranges), func(i int) bool { return u.ranges[i].Last >= number })
 }
 
-// with returns the set with those numbers of r that it lacks, and with at most limit ranges.
-func (u unusedSet) with(r GroupRange, limit int) *unusedSet {
+// with returns the set with those numbers of r that it lacks, and with at most maxUnused ranges beside the highest, which
+// lie between the cached groups.
+func (u unusedSet) with(r GroupRange, cached int) *unusedSet {
 	u.serial++
 	for i := u.search(r.First); r.First <= r.Last; i++ {
 		if i == len(u.ranges) {
@@ -53,14 +55,35 @@ func (u unusedSet) with(r GroupRange, limit int) *unusedSet {
 		}
 		r.First = known.Last + 1
 	}
-	u.ranges = u.ranges[max(len(u.ranges)-limit, 0):]
+	for len(u.ranges) > maxUnused+cached {
+		u.forgetOldest()
+	}
 	return &u
+}
+
+// forgetOldest removes one of the lowest maxUnused ranges. A reader of the past needs those that it has just learned.
+func (u *unusedSet) forgetOldest() {
+	if u.reordered == 0 || u.serial-u.reordered > maxUnused {
+		u.ranges = u.ranges[1:]
+		return
+	}
+	oldest := slices.MinFunc(u.ranges[:maxUnused], func(a, b declaration) int { return cmp.Compare(a.serial, b.serial) })
+	if i := u.search(oldest.First); i > 0 {
+		u.ranges = slices.Concat(u.ranges[:i], u.ranges[i+1:])
+	} else {
+		u.ranges = u.ranges[1:]
+	}
 }
 
 // SkipGroups declares that the track never has a group from first to last. Call it before the group that follows them. It does
 // nothing if one of them has arrived.
 func (w *TrackWriter) SkipGroups(first, last uint64) {
 	w.t.skip(w.feed, first, last)
+}
+
+// SkipGroups is [TrackWriter.SkipGroups] for a source that answers a fetch.
+func (w *GroupWriter) SkipGroups(first, last uint64) {
+	w.g.track.skip(w.feed, first, last)
 }
 
 // skip is SkipGroups. f is nil if a fetched group has brought the news.
@@ -77,7 +100,7 @@ func (t *Track) skip(f *feed, first, last uint64) {
 	if old := t.unused.Load(); old != nil {
 		set = *old
 	}
-	t.unused.Store(set.with(GroupRange{first, last}, maxUnused+len(t.groups)))
+	t.unused.Store(set.with(GroupRange{first, last}, len(t.groups)))
 	if t.reached > last { // otherwise the next group wakes the readers
 		t.notifyLocked()
 	}
@@ -117,6 +140,19 @@ func (t *Track) Unused(from uint64) (r GroupRange, ok bool) {
 func (t *Track) UnusedAt(number uint64) (r GroupRange, ok bool) {
 	r, ok = t.Unused(number)
 	return r, ok && r.First <= number
+}
+
+// UnusedAround returns up to n declared ranges below a number, and up to n from it on, in ascending order.
+func (t *Track) UnusedAround(number uint64, n int) (around []GroupRange) {
+	u := t.unused.Load()
+	if u == nil {
+		return nil
+	}
+	i := u.search(number)
+	for _, d := range u.ranges[max(i-n, 0):min(i+n, len(u.ranges))] {
+		around = append(around, d.GroupRange)
+	}
+	return around
 }
 
 // AwaitUnused waits until a number is declared unused, or ctx ends. It is for one below the newest group.

@@ -2,6 +2,7 @@ package moq_test
 
 import (
 	"math/rand/v2"
+	"slices"
 	"testing"
 	"time"
 
@@ -66,6 +67,19 @@ func TestUnusedNumbersAreBounded(t *testing.T) {
 	}
 	if r, _ := w.Track().Unused(0); r.First < 70_000 || r.First > 80_000 {
 		t.Errorf("the lowest that is remembered is %v", r)
+	}
+}
+
+func TestUnusedNumbersOfThePastDisplaceOlderOnes(t *testing.T) {
+	w := sparseTrack(t)
+	for n := range uint64(3000) {
+		w.SkipGroups(10*n+1001, 10*n+1009)
+	}
+	w.SkipGroups(1, 9)
+	w.SkipGroups(11, 19)
+	w.SkipGroups(40_001, 40_009)
+	if got := w.Track().UnusedAround(10, 1); !slices.Equal(got, []moq.GroupRange{{First: 1, Last: 9}, {First: 11, Last: 19}}) {
+		t.Errorf("around group 10 are %v", got)
 	}
 }
 

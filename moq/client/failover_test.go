@@ -81,7 +81,7 @@ func (s *site) listen(addr string) *siteRelay {
 				in.Conn.Close(session.CodeNoError, "")
 				return
 			}
-			cfg := session.Config{Server: true, Setup: lite.Setup{Hop: run.origin.ID()}, Counters: &run.counters}
+			cfg := session.Config{Server: true, Setup: lite.Setup{Hop: run.origin.ID(), Details: true}, Counters: &run.counters}
 			e, err := session.Open(ctx, in.Conn, in.ALPN, s.versions, cfg)
 			if err != nil {
 				return

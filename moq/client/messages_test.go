@@ -15,6 +15,7 @@ import (
 	"github.com/moqmesh/moqmesh/internal/test/simlink"
 	"github.com/moqmesh/moqmesh/internal/test/testnumbers"
 	"github.com/moqmesh/moqmesh/internal/test/testtool"
+	"github.com/moqmesh/moqmesh/moq"
 	"github.com/moqmesh/moqmesh/moq/client"
 	"github.com/moqmesh/moqmesh/moq/wire/lite"
 	"github.com/moqmesh/moqmesh/moq/wire/protocol"
@@ -58,6 +59,32 @@ func TestMessagesOutlastAnOutage(t *testing.T) {
 			})
 		})
 	}
+}
+
+// A reader asks for messages that its relay has never had, and whose numbers neither knows. They are more than a track remembers.
+func TestBacklogWithUnusedNumbers(t *testing.T) {
+	testtool.SlowWithRace(t)
+	inSite(t, protocol.Finished, func(_ *testing.T, s *site) {
+		m := &messageRun{site: s, numbers: testnumbers.SparseOf(1), linked: true}
+		m.link()
+		opts := s.options(client.Options{MaxAge: lasting})
+		opts.Relays = nil
+		a := m.publish(s.relays[0].url, "alice", 1, 1, opts)
+		m.write(a, 2500, 0)
+		for _, backlog := range []bool{false, true} {
+			opts := s.options(client.Options{MaxAge: fleeting})
+			opts.Relays = nil
+			if backlog {
+				opts.MaxAge, opts.Backlog = lasting, true
+			}
+			time.Sleep(moq.CacheExpiry + 10*time.Second)
+			m.write(a, 1, 0)
+			m.judge(&judge{name: "alice", age: opts.MaxAge, whole: backlog}, client.Subscribe(s.ctx, s.relays[1].url, "alice", "0", opts))
+			time.Sleep(time.Second)
+			m.write(a, 1, 0)
+		}
+		m.finish()
+	})
 }
 
 // A publisher resets a message that is too old for the relay's readers, just as one joins who still wants it.
@@ -111,12 +138,11 @@ func TestRandomMessages(t *testing.T) {
 	}
 }
 
-// TestRandomMessagesWithUnusedNumbers has the same schedules. A reader that comes to a relay cannot fetch groups whose numbers
-// that has not been told, so here it may get gaps, as long as they cover exactly what is lost.
+// TestRandomMessagesWithUnusedNumbers has the same schedules, and the same judge.
 func TestRandomMessagesWithUnusedNumbers(t *testing.T) {
 	testtool.Slow(t)
 	testtool.SlowWithRace(t)
-	for seed := range testtool.Rounds[uint64](1, 2, 200) {
+	for seed := range testtool.Rounds[uint64](1, 6, 200) {
 		t.Run(fmt.Sprint(seed), func(t *testing.T) {
 			inSite(t, protocol.Finished, func(_ *testing.T, s *site) {
 				m := &messageRun{site: s, rand: rand.New(rand.NewPCG(seed, 1)), numbers: testnumbers.SparseOf(seed), linked: seed%4 < 2}
@@ -361,7 +387,7 @@ func (m *messageRun) check(j *judge, f client.Frame) error {
 		return fmt.Errorf("message %d comes again, or late: want %d", n, due)
 	case !replaced && (f.Gap != nil || n > due) && (f.Gap == nil || first != due || int(above) != n):
 		return fmt.Errorf("message %d comes for %d with the gap %+v", n, due, gap)
-	case n == due || begins && !j.whole || m.numbers.Sparse():
+	case n == due || begins && !j.whole:
 		return nil
 	}
 	a := m.authorOf(j.name, id)

@@ -48,6 +48,7 @@ type request struct {
 	publisher  uint64 // that a subscription is for; 0 = any
 	objects    bool   // it uses the extension for objects
 	lastObject uint64 // that such a fetch wants
+	neighbours bool   // a fetch wants the unused numbers around its group
 	tracks     bool   // it uses the extension for tracks
 	relay      uint64 // whose publishers it wants; 0 = all
 
@@ -102,6 +103,9 @@ func (s *Session) readRequest(q *request) (lite.BidiStream, error) {
 	}
 	if plain, ok := objectRequests[kind]; ok && s.peer.Config.Setup.Objects && s.v.HasSetup() {
 		kind, q.objects = plain, true
+	}
+	if kind == streamFetchNeighbours && s.peer.Config.Setup.Details && s.v.HasSetup() {
+		kind, q.neighbours = lite.StreamFetch, true
 	}
 	if kind == lite.StreamFetch && q.objects {
 		q.lastObject, err = wire.QUIC.ReadVarint(q.r)

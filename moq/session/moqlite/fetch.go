@@ -44,6 +44,11 @@ func (s *Session) fetchTo(ctx context.Context, q *request, m lite.Fetch) error {
 		return err
 	}
 	defer f.Close()
+	if q.neighbours {
+		if unused, err := s.tellNeighbours(ctx, q, t, f); unused || err != nil {
+			return err
+		}
+	}
 	if t.IsReplay() {
 		return s.copyFrames(ctx, s.peer.Sender.Yielding(ctx, q.Stream), f, m)
 	}

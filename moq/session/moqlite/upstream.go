@@ -191,8 +191,12 @@ func (u *upstream) fetch(ctx context.Context, key moq.TrackKey, g *moq.GroupWrit
 		return u.fetch07(ctx, key, g, frame, priority)
 	}
 	kind := lite.StreamFetch
-	if t := g.Track(); u.s.carriesObjects() && !t.IsReplay() && (last.Set || t.HasObjects()) {
+	switch t := g.Track(); {
+	case t.IsReplay():
+	case u.s.carriesObjects() && (last.Set || t.HasObjects()):
 		kind = streamFetchObjects
+	case u.s.carriesDetails():
+		kind = streamFetchNeighbours
 	}
 	if !last.Set {
 		last.V = wire.MaxVarint
@@ -212,9 +216,12 @@ func (u *upstream) fetch(ctx context.Context, key moq.TrackKey, g *moq.GroupWrit
 	in := u.s.newIngest(stream)
 	in.watchdog, in.broadcast = u.watchdog, u.broadcast(key)
 	defer in.Release()
-	switch err = in.first(); {
+	if err = in.first(); err == nil && kind == streamFetchNeighbours {
+		err = in.learnNeighbours(g)
+	}
+	switch {
 	case err != nil:
-	case kind == lite.StreamFetch:
+	case kind != streamFetchObjects:
 		_, err = in.frames(u.s.newParser(g))
 	default:
 		if err = ingress.CopyFetched(g, &in.Reader, in); err == nil {
