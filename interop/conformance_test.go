@@ -18,8 +18,6 @@ const (
 	conformanceCases = 37
 	// draft14Cases are those of the last release that speaks draft 14.
 	draft14Cases = 12
-	// unmetCase fails from draft 18 on: a viewer that stays paused gets no PUBLISH_DONE.
-	unmetCase = "moq-test-forward-zero"
 )
 
 // TestConformance has aiomoqt's own client judge the relay, in each draft that it speaks,
@@ -59,8 +57,8 @@ func checkConformance(t *testing.T, cmd *exec.Cmd, draft string) {
 		t.Fatalf("%d cases, want %d:\n%s", len(results), want, &report)
 	}
 	for _, m := range results {
-		if failed, unmet := strings.HasPrefix(m[0], "not"), m[1] == unmetCase && draft >= "18"; failed != unmet {
-			t.Errorf("%s: failed is %t, want %t", m[1], failed, unmet)
+		if strings.HasPrefix(m[0], "not") {
+			t.Errorf("%s has failed", m[1])
 		}
 	}
 }

@@ -27,6 +27,13 @@ func (s *Subscription) SkipToNow() (open []GroupReader, sequence uint64, id int,
 	return open, largest.group, largest.frame, largest.known
 }
 
+// SkipIfComplete leaves out what a reader that has paused has not read, if the track is complete. [Subscription.End] then says so.
+func (s *Subscription) SkipIfComplete() {
+	if s.t.published.Load().over {
+		s.SkipToNow()
+	}
+}
+
 // restLocked returns a cursor for the wanted objects of g that have not begun.
 func (s *Subscription) restLocked(g *Group) (r GroupReader, ok bool) {
 	if g.sub == nil {

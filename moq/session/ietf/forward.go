@@ -32,6 +32,15 @@ func (u *subscription) paused() bool {
 	return !u.forwardsLocked()
 }
 
+// startForwarding lets objects follow the answer, unless the peer wants none yet.
+func (u *subscription) startForwarding() {
+	if forwards(u.m.Params) {
+		u.v.Resume()
+	} else {
+		u.v.Pause()
+	}
+}
+
 // setForward applies the FORWARD of an update, which can be absent. It returns the largest object. If the subscription
 // is resumed, exactly the objects that arrive after that are sent.
 func (u *subscription) setForward(forward moqt.Optional[bool]) place {

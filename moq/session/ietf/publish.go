@@ -178,9 +178,7 @@ func (u *subscription) publish(ctx context.Context) error {
 		t.RequestGroup(next.V)
 	}
 	s.serving.add(x.id(), u)
-	if forwards(u.m.Params) {
-		u.v.Resume()
-	}
+	u.startForwarding()
 	path, _ := u.m.Track.Namespace.Path()
 	u.run(asked, path)
 	s.awaitArrival(peer)

@@ -189,6 +189,22 @@ func TestForward(t *testing.T) {
 	})
 }
 
+func TestPausedSubscriptionEndsWithItsTrack(t *testing.T) {
+	eachDraft(t, func(t *testing.T, v moqt.Version) {
+		server, w := served(t)
+		c, _ := speak(t, v, server, moqt.Setup{})
+		c.subscribe(moqt.Params{Forward: moqt.Some(false)})
+		pair(t, w, 4)
+		w.Finish()
+		if got := c.content(); len(got) > 0 {
+			t.Errorf("got %q without forwarding", got)
+		}
+		if done, ok := c.answer().(moqt.PublishDone); !ok || done.Streams.V != 0 {
+			t.Errorf("the last message is %T%+v", c.answer(), done)
+		}
+	})
+}
+
 // A fetch returns past objects, on its own or joined to a subscription.
 func TestFetch(t *testing.T) {
 	eachDraft(t, func(t *testing.T, v moqt.Version) {

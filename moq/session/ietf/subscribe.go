@@ -164,9 +164,7 @@ func (u *subscription) begin(ctx context.Context) error {
 		return err
 	}
 	u.fill(ctx, u.x.id(), u.m.Params.Fill, u.at)
-	if forwards(u.m.Params) {
-		u.v.Resume()
-	}
+	u.startForwarding()
 	return nil
 }
 

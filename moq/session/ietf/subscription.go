@@ -46,7 +46,7 @@ func (u *subscription) done(left bool) moqt.PublishDone {
 		if u.s.v <= moqt.Draft19 {
 			m.Status = moqt.DoneSubscriptionEnded
 		}
-	case !left && !u.s.quirks().wholeGroups:
+	case !left && !u.paused() && !u.s.quirks().wholeGroups:
 		if _, own := u.s.published(u.v.Track()); !own && !u.out.ended.Load() { // otherwise that is up to the publisher
 			u.out.sendEnd(u.s.peer.Conn)
 		}

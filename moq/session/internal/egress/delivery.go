@@ -74,6 +74,7 @@ type Delivery struct {
 	queued    bool                                 // guarded by Sender.mu
 	update    atomic.Pointer[moq.SubscribeOptions] // new options that were not applied yet
 	paused    atomic.Bool                          // see Pause
+	declined  atomic.Bool                          // Pause was called, so a pause is the peer's wish
 	resume    atomic.Pointer[chan largest]         // ResumeLive waits for the answer
 	notices   atomic.Int32                         // open streams that report a loss
 	left      atomic.Bool                          // the peer has ended the subscription

@@ -3,8 +3,9 @@ package egress
 import "github.com/moqmesh/moqmesh/moq/session/core"
 
 // Pause resets the open streams, and sends nothing until Resume or ResumeLive is called. A replay completes its open
-// streams and keeps its place.
+// streams and keeps its place. A live subscription still ends with its track.
 func (v *Delivery) Pause() {
+	v.declined.Store(true)
 	v.paused.Store(true)
 	v.changed()
 }
@@ -44,6 +45,9 @@ func (v *Delivery) applyPause() {
 	v.drop(core.StreamCancelled)
 	answer := v.resume.Swap(nil)
 	if answer == nil {
+		if v.declined.Load() {
+			v.sub.SkipIfComplete()
+		}
 		return
 	}
 	var l largest
