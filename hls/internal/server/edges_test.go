@@ -21,6 +21,7 @@ import (
 type edge struct {
 	*world
 	relayOrigin *moq.Origin
+	path        path   // of its publishers
 	off         func() // takes its publisher off the air
 }
 
@@ -51,7 +52,7 @@ func (g *edge) server(change ...func(*Config)) *Service { return g.serverAt(g.re
 // switchTo replaces the publisher of "cam".
 func (g *edge) switchTo(e *encoder) {
 	g.off()
-	g.off = e.airAt(g.relayOrigin, path{})
+	g.off = e.airAt(g.relayOrigin, g.path)
 }
 
 // renditionURLs returns those of the media playlists of "cam".

@@ -8,9 +8,11 @@ import (
 	"strings"
 	"sync"
 	"testing"
+	"testing/synctest"
 	"time"
 
 	"github.com/moqmesh/moqmesh/internal/test/hlscheck"
+	"github.com/moqmesh/moqmesh/internal/test/testnumbers"
 	"github.com/moqmesh/moqmesh/internal/test/testtool"
 )
 
@@ -21,17 +23,33 @@ import (
 func TestRandomEvents(t *testing.T) {
 	for seed := range testtool.Rounds(1, 6, 300) {
 		t.Run(fmt.Sprint(seed), func(t *testing.T) {
-			simulate(t, func(w *world) {
-				x := newShow(w, rand.New(rand.NewPCG(uint64(seed), 7)), seed%2 == 0)
-				defer x.close()
-				for time.Since(x.began) < showLength-10*time.Second && !t.Failed() {
-					time.Sleep(ms(1000 + 50*x.random.IntN(50)))
-					x.step()
-					x.check()
-				}
-			})
+			runShow(t, seed, path{})
 		})
 	}
+}
+
+// TestRandomEventsWithUnusedNumbers has the schedules in which the archive stays. Only foreign publishers leave out numbers, and
+// their index comes from the archive.
+func TestRandomEventsWithUnusedNumbers(t *testing.T) {
+	testtool.Slow(t)
+	for round := range testtool.Rounds(1, 2, 8) {
+		seed := 2 + 2*round
+		t.Run(fmt.Sprint(seed), func(t *testing.T) {
+			runShow(t, seed, path{catalog: foreign, numbers: testnumbers.SparseOf(round)})
+		})
+	}
+}
+
+func runShow(t *testing.T, seed int, p path) {
+	simulate(t, func(w *world) {
+		x := newShow(w, rand.New(rand.NewPCG(uint64(seed), 7)), seed%2 == 0, p)
+		defer x.close()
+		for time.Since(x.began) < showLength-10*time.Second && !t.Failed() {
+			time.Sleep(ms(1000 + 50*x.random.IntN(50)))
+			x.step()
+			x.check()
+		}
+	})
 }
 
 const showLength = 45 * time.Second
@@ -42,6 +60,7 @@ type show struct {
 	random  *rand.Rand
 	began   time.Time
 	steady  bool // the archive never stops
+	path    path // from the encoders to all relays
 	folder  string
 	archive func() // stops it; nil = it is down
 
@@ -63,17 +82,18 @@ type listedPart struct {
 // partAvailability is three target durations (RFC 8216bis, section 6.2.2).
 const partAvailability = 6 * time.Second
 
-func newShow(w *world, random *rand.Rand, steady bool) *show {
-	x := &show{world: w, random: random, began: time.Now(), steady: steady, folder: w.TempDir()}
+func newShow(w *world, random *rand.Rand, steady bool, p path) *show {
+	x := &show{world: w, random: random, began: time.Now(), steady: steady, path: p, folder: w.TempDir()}
 	x.archive = w.archive(x.folder)
 	x.encoders = []*encoder{w.marked('a'), w.marked('b')}
 	x.current = x.encoders[0]
-	x.off = x.current.air(path{})
+	x.off = x.current.air(p)
 	for _, e := range x.encoders {
 		e.playAndClose(showLength)
 	}
 	for range 2 {
 		g := w.edge()
+		g.path = p
 		g.switchTo(x.current)
 		x.edges, x.servers = append(x.edges, g), append(x.servers, g.server())
 	}
@@ -128,7 +148,7 @@ func (x *show) takeOver(first int) {
 	x.switchEdge(first)
 	time.Sleep(ms(50 * x.random.IntN(8)))
 	x.off()
-	x.off = x.current.air(path{})
+	x.off = x.current.air(x.path)
 	time.Sleep(ms(50 * x.random.IntN(8)))
 	var viewer sync.WaitGroup
 	defer viewer.Wait()
@@ -170,7 +190,11 @@ func (x *show) checkParts(s *Service) {
 	}
 }
 
-func (x *show) startWorker() { x.worker = x.current.transcode(fmt.Sprint("w", x.random.Uint32())) }
+func (x *show) startWorker() {
+	source := &encoder{world: x.world, b: x.relay(x.current.b, x.path)}
+	synctest.Wait() // until the copy has all tracks
+	x.worker = source.transcode(fmt.Sprint("w", x.random.Uint32()))
+}
 
 func (x *show) note(format string, args ...any) {
 	x.Logf("%v: %s", time.Since(x.began), fmt.Sprintf(format, args...))

@@ -75,10 +75,18 @@ func (k *worker) encode(ctx context.Context, b *moq.Broadcast, from hlsindex.Ren
 		_ = group.WriteFrame(moq.Frame{Timestamp: uint64(pts), Payload: cmaf.AppendFragment(nil, 1, 1, []cmaf.Sample{s})}) // until it is killed
 	}
 	init := must(cmaf.ParseInit(from.Init))
+	source, err := b.Hold(moq.TrackKey{Name: from.Name})
+	if err != nil {
+		return
+	}
+	defer source.Drop()
 	for f, err := range client.Frames(ctx, b, moq.TrackKey{Name: from.Name}, moq.SubscribeOptions{MaxAge: time.Minute}) {
 		if err == nil && f.Index == 0 {
 			if group != nil {
 				_ = group.Close()
+			}
+			if unused, ok := source.UnusedAt(f.Group - 1); ok {
+				to.SkipGroups(unused.First, unused.Last)
 			}
 			group, err = to.Group(f.Group)
 		}
