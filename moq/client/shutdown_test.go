@@ -194,7 +194,8 @@ func TestShutdownEndsAlthoughAViewerKeepsAsking(t *testing.T) {
 		defer cancel()
 		go func() {
 			for timing.Sleep(ctx, 500*time.Millisecond) == nil {
-				for range client.Frames(ctx, b, moq.TrackKey{Name: "v"}, moq.SubscribeOptions{}) {
+				frames := client.Frames(ctx, b, moq.TrackKey{Name: "v"}, moq.SubscribeOptions{})
+				for range frames { // also after the publisher has left
 				}
 			}
 		}()
