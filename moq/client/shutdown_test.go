@@ -194,8 +194,10 @@ func TestShutdownEndsAlthoughAViewerKeepsAsking(t *testing.T) {
 		defer cancel()
 		go func() {
 			for timing.Sleep(ctx, 500*time.Millisecond) == nil {
-				frames := client.Frames(ctx, b, moq.TrackKey{Name: "v"}, moq.SubscribeOptions{})
-				for range frames { // also after the publisher has left
+				for _, err := range client.Frames(ctx, b, moq.TrackKey{Name: "v"}, moq.SubscribeOptions{}) {
+					if err != nil { // the publisher has left
+						return
+					}
 				}
 			}
 		}()
