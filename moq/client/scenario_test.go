@@ -81,7 +81,11 @@ func read(t *testing.T, b *moq.Broadcast, o moq.SubscribeOptions) *moq.Subscript
 
 // eachVersion runs a scenario on every version from the given one on.
 func eachVersion(t *testing.T, from lite.Version, run func(*testing.T, context.Context, *link, lite.Version)) {
-	for v := from; v <= lite.V07; v++ {
+	eachVersionTo(t, from, lite.V07, run)
+}
+
+func eachVersionTo(t *testing.T, from, to lite.Version, run func(*testing.T, context.Context, *link, lite.Version)) {
+	for v := from; v <= to; v++ {
 		t.Run(v.String(), func(t *testing.T) {
 			t.Parallel()
 			ctx, cancel := context.WithTimeout(t.Context(), 20*time.Second)
@@ -161,12 +165,10 @@ func TestAbortedTrack(t *testing.T) {
 	})
 }
 
-// TestDatagrams: datagrams arrive in order, intact, and with their sequence numbers.
+// TestDatagrams: datagrams arrive in order, intact, and with their sequence numbers. On 07 a track of groups has no datagrams, and
+// package moqlite tests the tracks that have.
 func TestDatagrams(t *testing.T) {
-	eachVersion(t, lite.V05, func(t *testing.T, ctx context.Context, l *link, v lite.Version) {
-		if v >= lite.V07 {
-			t.Skip("a track of groups has no datagrams; package moqlite tests those of 07")
-		}
+	eachVersionTo(t, lite.V05, lite.V06, func(t *testing.T, ctx context.Context, l *link, v lite.Version) {
 		w, err := l.b.Create("v", info)
 		if err != nil {
 			t.Fatal(err)

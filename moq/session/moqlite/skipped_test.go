@@ -34,7 +34,9 @@ func TestExpiredGroupsAreDropped(t *testing.T) {
 		peer.peer.change(func() { peer.peer.noUni = false })
 		time.Sleep(time.Second)
 
-		answers.SetReadDeadline(time.Now().Add(time.Second))
+		if err := answers.SetReadDeadline(time.Now().Add(time.Second)); err != nil {
+			t.Fatal(err)
+		}
 		var dropped []uint64
 		for r := bufio.NewReader(answers); ; {
 			kind, body, err := lite.ReadSubscribeAnswer(r, lite.V06, nil)
