@@ -10,6 +10,7 @@
 // One broadcast can be served by several sessions: relays see that it is the same, and viewers go on.
 
 import { Reader, Writer } from "./bytes.js";
+import { FETCH_NEIGHBOURS, tellNeighbours } from "./neighbours.js";
 import { History } from "./messages/history.js";
 import { indexFrom } from "./messages/search.js";
 import { refuse, Served } from "./publish/served.js";
@@ -106,7 +107,7 @@ export class Broadcast {
   async serve(type, reader, writable, transport) {
     this.#asked.get(transport)?.();
     const work = this.#answer(type, reader, writable, transport).catch(() => refuse(writable));
-    const reads = type === SUBSCRIBE || type === FETCH;
+    const reads = [SUBSCRIBE, FETCH, FETCH_NEIGHBOURS].includes(type);
     this.#work.add(work);
     if (reads) this.#reads++;
     await work;
@@ -119,7 +120,7 @@ export class Broadcast {
 
   async #answer(type, reader, writable, transport) {
     if (type === ANNOUNCE) return this.#announce(reader, writable);
-    if (![SUBSCRIBE, FETCH, TRACK].includes(type)) return refuse(writable);
+    if (![SUBSCRIBE, FETCH, FETCH_NEIGHBOURS, TRACK].includes(type)) return refuse(writable);
     const request = await reader.message(), id = type === SUBSCRIBE ? request.varint() : 0;
     const track = request.string() === this.name && this.#tracks.get(request.string());
     if (!track) return refuse(writable, NOT_FOUND);
@@ -134,10 +135,12 @@ export class Broadcast {
       return writer.close();
     }
     request.u8(); // priority
-    const sequence = request.varint(), group = track.groups[indexFrom(track.groups, sequence)];
-    if (group?.sequence !== sequence) return refuse(writable, NOT_FOUND);
+    const sequence = request.varint(), at = indexFrom(track.groups, sequence), group = track.groups[at];
+    const found = group?.sequence === sequence, tells = type === FETCH_NEIGHBOURS;
+    if (!found && !(tells && group?.sequence - group?.unused <= sequence)) return refuse(writable, NOT_FOUND);
     const writer = writable.getWriter();
-    await group.copy(writer);
+    if (tells) await writer.write(tellNeighbours(track.groups, at));
+    if (found) await group.copy(writer);
     return writer.close();
   }
 

@@ -7,6 +7,7 @@
 //   for await (const group of track) for await (const frame of group) …
 
 import { Cursor, Reader, Writer } from "./bytes.js";
+import { FETCH_NEIGHBOURS, TAKES_NEIGHBOURS, readNeighbours } from "./neighbours.js";
 import { GroupQueue } from "./messages/groupqueue.js";
 import { Connection, dial } from "./qmux/connection.js";
 import { offersRenewal, renew } from "./renewal.js";
@@ -29,7 +30,7 @@ const MAX_FRAME = 32 << 20;
 const START = 0, END = 1, DROP = 2;
 
 /** The SETUP parameter with the extensions of our relays. */
-const EXTENSIONS = 0x6d6d00n;
+const EXTENSIONS = 0x6d6d00;
 
 /** How long groups may take to arrive after the end of their track, in milliseconds. */
 const END_GRACE = 1000;
@@ -207,6 +208,7 @@ export class Session {
   #noteSetup = /** @type {(offersRenewal: boolean) => void} */ (() => {});
   #renews = /** @type {Promise<boolean>} */ (new Promise((note) => { this.#noteSetup = note; })); // by the relay's SETUP
   #ours = false; // the relay is a moqmesh, which drops only unused numbers; others also drop stale groups
+  #tellsNeighbours = false; // it takes FETCH_NEIGHBOURS
 
   /** @param {WebTransport | Connection} transport
    * @param {{ publish?: import("./broadcast.js").Broadcast }} [options] publish: what the relay may ask for; such a session
@@ -236,9 +238,10 @@ export class Session {
     const required = strict ? this.#published?.name : undefined;
     const writer = (await this.#transport.createUnidirectionalStream()).getWriter();
     await writer.write(new Writer().varint(SETUP).message((m) => {
-      m.varint(required === undefined ? 2 : 3);
+      m.varint(2 + Number(required !== undefined) + Number(Boolean(this.#published)));
       m.varint(ROLE).message((v) => v.varint(this.#published ? PUBLISHER : SUBSCRIBER));
       m.varint(HOP).message((v) => v.varint(this.#published?.hop ?? this.#hop));
+      if (this.#published) m.varint(EXTENSIONS).message((v) => v.varint(TAKES_NEIGHBOURS));
       if (required !== undefined) m.varint(REQUIRED_PATH).string(required);
     }).done());
     // Not awaited: that ends with the relay's acknowledgement, which a refusal travels with, and Chromium can crash if a page
@@ -325,10 +328,12 @@ export class Session {
   /** Fetches one group: of a live track a recent one, of a replay any. It resolves when the group begins to arrive, and throws an
    * error with the name NotFoundError if the group does not exist.
    * @param {string} broadcast @param {string} name @param {number} sequence
-   * @param {{ priority?: number, signal?: AbortSignal }} [options] signal: cancels it, also while it is read; its loop then throws
+   * @param {{ priority?: number, signal?: AbortSignal, onUnused?: (first: number, last: number) => void }} [options]
+   *   signal: cancels it, also while it is read; its loop then throws. onUnused: is first told of unused numbers around the group
    * @returns {Promise<Group>} */
-  async fetch(broadcast, name, sequence, { priority = 128, signal } = {}) {
-    const { reader, finish } = await this.#ask(new Writer().varint(FETCH).message((m) => m.string(broadcast).string(name).u8(priority).varint(sequence)));
+  async fetch(broadcast, name, sequence, { priority = 128, signal, onUnused } = {}) {
+    const tell = this.#tellsNeighbours ? onUnused : undefined, type = tell ? FETCH_NEIGHBOURS : FETCH;
+    const { reader, finish } = await this.#ask(new Writer().varint(type).message((m) => m.string(broadcast).string(name).u8(priority).varint(sequence)));
     const cancel = () => {
       group.late = true;
       group.close();
@@ -340,7 +345,9 @@ export class Session {
     signal?.addEventListener("abort", cancel);
     try {
       if (!signal?.aborted) await reader.more();
+      const unused = tell && !signal?.aborted && await readNeighbours(reader, sequence, tell);
       if (signal?.aborted) throw signal.reason;
+      if (unused) throw Object.assign(new Error("its number is unused"), { streamErrorCode: NOT_FOUND });
       return group;
     } catch (cause) {
       group.close();
@@ -417,8 +424,10 @@ export class Session {
   #takeSetup(setup) {
     const body = setup.take(setup.left), params = new Cursor(body);
     for (let count = params.varint(); count > 0; count--) {
-      if (params.bigint() === EXTENSIONS) this.#ours = true;
-      params.bytes();
+      const id = params.bigint(), value = params.bytes();
+      if (id !== BigInt(EXTENSIONS)) continue;
+      this.#ours = true;
+      this.#tellsNeighbours = (new Cursor(value).bigint() & BigInt(TAKES_NEIGHBOURS)) !== 0n;
     }
     return offersRenewal(new Cursor(body));
   }

@@ -22,7 +22,7 @@ const TIMEOUT = 60_000;
 const [seed, a, b] = process.argv.slice(2), urls = { a, b };
 const { below, pick } = seeded(Number(seed));
 const numbers = groupNumbers(Number(seed), 10_000);
-// A relay cannot fetch groups whose numbers it has not been told, and its readers count those numbers as missing.
+// A reader counts the numbers between expired groups as missing, unless it has been told that they are unused.
 const sparse = numbers.at(-1) >= numbers.length;
 const answers = createInterface({ input: process.stdin })[Symbol.asyncIterator]();
 const someRelays = () => pick([[a], [b], [a, b], [b, a]]);
@@ -93,7 +93,7 @@ class Judge {
 			const covered = told >= skipped && (replaced || told <= most);
 			assert.ok(skipped >= 0 && covered, `${this}: got ${number}, gap ${told}`);
 			const lost = replaced ? skipped : told;
-			assert.ok(this.track === "fleeting" || sparse || lost === 0, `${this}: got ${number}, though none has expired`);
+			assert.ok(this.track === "fleeting" || lost === 0, `${this}: got ${number}, though none has expired`);
 			[this.author, this.next, this.missed] = [author, number + 1, this.missed + skipped];
 			if (this.slow && number % 10 === 0) await sleep(15);
 		}

@@ -48,11 +48,7 @@ export class Feed {
    * @param {() => void} progress is called when the track is described, and for each group */
   async run(start, progress) {
     const { broadcast, track: name, maxAge, priority, bell } = this.#target;
-    const onUnused = (/** @type {number} */ first, /** @type {number} */ last) => {
-      if (!this.#signal.aborted) this.#order.unused(first, last);
-      bell.ring();
-    };
-    const track = await this.#session.subscribe(broadcast, name, { maxAge, priority, start, onUnused });
+    const track = await this.#session.subscribe(broadcast, name, { maxAge, priority, start, onUnused: this.#onUnused });
     if (this.#signal.aborted) return track.close();
     this.#signal.addEventListener("abort", () => {
       track.close();
@@ -71,6 +67,11 @@ export class Feed {
     this.#order.finish(performance.now(), track.groupEnd ?? this.#order.newest + 1);
     bell.ring();
   }
+
+  #onUnused = (/** @type {number} */ first, /** @type {number} */ last) => {
+    if (!this.#signal.aborted) this.#order.unused(first, last);
+    this.#target.bell.ring();
+  };
 
   /** Copies the frames of a group into the Order. @param {Group} group */
   async #copy(group) {
@@ -115,6 +116,7 @@ export class Feed {
         if (results.every((result) => result === "absent")) order.loseBelow(hole.to);
         bell.ring();
         if (results.includes("failed")) delay = longer;
+        else if (order.isUnused(hole.to)) delay = 0; // each group of such a track is a hole of its own
         if (results.includes("failed") || count === hole.to - from) break;
       }
     }
@@ -122,16 +124,17 @@ export class Feed {
 
   /** Resolves when the group begins to arrive, or does not.
    * @param {number} sequence @param {boolean} [again] it was reset as too old before
-   * @returns {Promise<"found" | "failed" | "absent">} */
+   * @returns {Promise<"found" | "failed" | "absent" | "unused">} */
   async #fetch(sequence, again = false) {
     const { broadcast, track, priority } = this.#target, unanswered = new AbortController();
     const timer = setTimeout(() => unanswered.abort(), FETCH_TIMEOUT);
     try {
-      this.#copy(await this.#session.fetch(broadcast, track, sequence, { priority, signal: unanswered.signal }));
+      this.#copy(await this.#session.fetch(broadcast, track, sequence, { priority, signal: unanswered.signal, onUnused: this.#onUnused }));
       return "found";
     } catch (err) {
       const { name, streamErrorCode } = /** @type {Error & { streamErrorCode?: number }} */ (err);
       if (this.#signal.aborted || (name !== "NotFoundError" && streamErrorCode !== EXPIRED)) return "failed";
+      if (this.#order.isUnused(sequence)) return "unused";
       // The relay may have answered from a copy that was still arriving, and has expired for its other readers.
       if (streamErrorCode === EXPIRED && !again) return this.#fetch(sequence, true);
       this.#order.lose(sequence);

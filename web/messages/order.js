@@ -147,6 +147,11 @@ export class Order {
     this.#unused.add(first, last);
   }
 
+  /** Whether a number is known to be left out. @param {number} sequence */
+  isUnused(sequence) {
+    return this.#unused.skip(sequence) !== sequence;
+  }
+
   /** Records the end of the track. @param {number} now @param {number} end one past its last group */
   finish(now, end) {
     this.#end = end;

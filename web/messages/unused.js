@@ -2,7 +2,7 @@
 
 import { indexFrom } from "./search.js";
 
-/** How many ranges are remembered. The lowest are forgotten. */
+/** How many ranges are remembered. The lowest are forgotten, or the highest while a reader learns those of the past. */
 const MOST = 2048;
 
 export class Unused {
@@ -18,7 +18,7 @@ export class Unused {
       last = Math.max(last, this.#ranges[end].sequence);
     }
     this.#ranges.splice(at, end - at, { first, sequence: last });
-    if (this.#ranges.length > MOST) this.#ranges.shift();
+    if (this.#ranges.length > MOST) this.#ranges.splice(at < MOST / 2 ? -1 : 0, 1);
   }
 
   /** The lowest number from one on that may be a group. @param {number} from */

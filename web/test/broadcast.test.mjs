@@ -4,6 +4,7 @@ import { test } from "node:test";
 import { Broadcast } from "../broadcast.js";
 import { Reader, Writer } from "../bytes.js";
 import { Session } from "../moq.js";
+import { FETCH_NEIGHBOURS, readNeighbours } from "../neighbours.js";
 import { calm } from "./clock.mjs";
 
 /** A relay that asks a page for what it publishes. */
@@ -65,8 +66,9 @@ test("a session that publishes says so, and who it is", async () => {
   const r = new Reader(new Blob([new Uint8Array(relay.streams[0].bytes)]).stream());
   assert.equal(await r.varint(), 1);
   const m = await r.message();
-  assert.deepEqual([m.varint(), m.varint(), [...m.bytes()], m.varint()], [2, 3, [1], 5]);
+  assert.deepEqual([m.varint(), m.varint(), [...m.bytes()], m.varint()], [3, 3, [1], 5]);
   m.bytes();
+  assert.deepEqual([m.varint(), [...m.bytes()]], [0x6d6d00, [0x40, 128]]);
   m.end();
   assert.ok(broadcast.hop > 0);
 });
@@ -238,6 +240,18 @@ test("a group can be fetched", async () => {
   const { reader } = relay.ask(new Writer().varint(3).message((m) => m.string("room/alice").string("data").u8(0).varint(0)));
   assert.deepEqual([await reader.signed(), await reader.varint(), (await reader.take(1))[0]], [5, 1, 97]);
   assert.equal(await reader.more(), false);
+});
+
+test("a fetch can ask for the unused numbers around its group", async () => {
+  const { track, relay, write } = published();
+  for (const number of [0, 10, 11, 30]) write(number, "a", track.group(number, { skip: true }));
+  for (const [number, unused] of [[10, false], [5, true]]) {
+    const { reader } = relay.ask(new Writer().varint(FETCH_NEIGHBOURS).message((m) => m.string("room/alice").string("data").u8(0).varint(number)));
+    const runs = [];
+    assert.equal(await readNeighbours(reader, number, (first, last) => runs.push([first, last])), unused);
+    assert.deepEqual(runs, [[1, 9], [12, 29]]);
+    assert.equal(await reader.more(), !unused);
+  }
 });
 
 /** Closes a broadcast that has skipped a group for its relay, and lets a second pass. */

@@ -9,8 +9,8 @@ import (
 )
 
 // Our relays and clients stay on moq-lite-06 with each other, since 07 has timestamps only for tracks that are numbered by time.
-// An extension carries what 07 says besides: its TRACK_INFO after that of 06, the ends of groups ([lite.AppendGroupEnd]), lists
-// of tracks, and the unused numbers around a fetched group. docs/reference/moq-lite-07.md has the format.
+// An extension carries what 07 says besides: its TRACK_INFO after that of 06, the ends of groups ([lite.AppendGroupEnd]), and lists
+// of tracks. docs/reference/moq-lite-07.md has the format.
 
 // streamListTracks is the extension's TRACKS. The request has the broadcast's path, and the answers are those of 07.
 const streamListTracks lite.BidiStream = 0x2d74

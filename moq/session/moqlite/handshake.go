@@ -73,6 +73,7 @@ func (s *Session) sendSetup() error {
 	extensions := setupExtensions{renews: s.peer.Config.Authority != nil && s.v < lite.V07, requiredPath: s.peer.Config.RequiredPath}
 	extensions.tracks, extensions.ranges = s.peer.Config.Tracks, s.peer.Config.Ranges
 	extensions.skips, extensions.dates = s.peer.Config.Setup.Objects, s.peer.Config.Setup.Objects
+	extensions.neighbours = s.peer.Config.Setup.Details
 	setup := extensions.addTo(s.peer.Config.Setup.Append(nil, s.v), s.v)
 	b := append(lite.StreamSetup.Append(nil, s.v), setup...)
 	s.peer.CountSent(core.ClassSession, len(b))

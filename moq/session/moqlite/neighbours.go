@@ -11,8 +11,8 @@ import (
 )
 
 // FETCH names one group. Where a track leaves numbers out, a reader that goes on from there has to learn which come next, and a
-// relay that has never had those groups knows no more than the reader. So the extension in details.go has a FETCH whose answer
-// begins with the unused numbers around the group.
+// relay that has never had those groups knows no more than the reader. So a peer with extensionNeighbours takes a FETCH whose
+// answer begins with the unused numbers around the group. docs/reference/objects.md has the format.
 
 const (
 	streamFetchNeighbours lite.BidiStream = 0x2d75

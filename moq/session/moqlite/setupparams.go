@@ -11,11 +11,12 @@ const paramRequiredPath = 0x6d6d03
 
 // paramExtensions has a bit for each of our extensions for links. Package lite encodes the lower ones.
 const (
-	paramExtensions = 0x6d6d00
-	extensionTracks = 4
-	extensionRanges = 8
-	extensionSkips  = 16
-	extensionDates  = 32
+	paramExtensions     = 0x6d6d00
+	extensionTracks     = 4
+	extensionRanges     = 8
+	extensionSkips      = 16
+	extensionDates      = 32
+	extensionNeighbours = 128
 )
 
 // pathNotGranted is the reason with which a server closes a session that may not publish its required path.
@@ -29,6 +30,7 @@ type setupExtensions struct {
 	tracks, ranges bool // see [core.Config]
 	skips          bool // it wants answerSkipped
 	dates          bool // it wants answerBegan
+	neighbours     bool // it answers streamFetchNeighbours
 }
 
 // addTo adds the parameters to an encoded SETUP.
@@ -44,6 +46,9 @@ func (x setupExtensions) addTo(setup []byte, v lite.Version) []byte {
 	}
 	if x.dates {
 		setup = withExtension(setup, v, extensionDates)
+	}
+	if x.neighbours {
+		setup = withExtension(setup, v, extensionNeighbours)
 	}
 	if x.renews {
 		setup = withParam(setup, v, paramRenewal, "\x01")
@@ -96,6 +101,7 @@ func extensionsOf(body []byte, v lite.Version) (x setupExtensions) {
 			bits := extensionBits(value, v)
 			x.tracks, x.ranges = bits&extensionTracks != 0, bits&extensionRanges != 0
 			x.skips, x.dates = bits&extensionSkips != 0, bits&extensionDates != 0
+			x.neighbours = bits&extensionNeighbours != 0
 		case paramRenewal:
 			x.renews = string(value) == "\x01"
 		case paramRequiredPath:

@@ -195,7 +195,7 @@ func (u *upstream) fetch(ctx context.Context, key moq.TrackKey, g *moq.GroupWrit
 	case t.IsReplay():
 	case u.s.carriesObjects() && (last.Set || t.HasObjects()):
 		kind = streamFetchObjects
-	case u.s.carriesDetails():
+	case closed(u.s.setupc) && u.s.peerExtensions.neighbours:
 		kind = streamFetchNeighbours
 	}
 	if !last.Set {

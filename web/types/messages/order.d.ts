@@ -113,6 +113,8 @@ export declare class Order {
     loseBelow(sequence: number): void;
     /** Records that the publisher leaves out the numbers from first to last. @param {number} first @param {number} last */
     unused(first: number, last: number): void;
+    /** Whether a number is known to be left out. @param {number} sequence */
+    isUnused(sequence: number): boolean;
     /** Records the end of the track. @param {number} now @param {number} end one past its last group */
     finish(now: number, end: number): void;
     /** Stops waiting for anything: what has arrived can still be taken. */
