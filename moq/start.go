@@ -205,6 +205,23 @@ func (s *Subscription) First() (sequence uint64, stated, ok bool) {
 	return first, t.start.named.Set, first != math.MaxUint64 && !(t.start.due && !t.complete)
 }
 
+// Lowest returns the first group with a frame from the lowest on that Next has returned, or MaxUint64. expired: any group
+// below it would be too old for the reader, so the source need not send those that First has promised.
+func (s *Subscription) Lowest() (sequence uint64, expired bool) {
+	t := s.t
+	s.lock()
+	defer s.unlock()
+	i := indexOf(t.framed, s.lowest)
+	if i == len(t.framed) {
+		return math.MaxUint64, false
+	}
+	if sequence = t.framed[i].Sequence; sequence == 0 || t.info == nil || t.info.MaxAge == 0 {
+		return sequence, false
+	}
+	age := min(max(s.opts.MaxAge, overlap), t.info.MaxAge) // as for the first groups, see earlyLocked
+	return sequence, t.supersededLocked(&Group{Sequence: sequence - 1}, t.info.units(age))
+}
+
 // notePromisedLocked remembers an expired group that First may promise. A reader that asks for the newest group in
 // moq-lite-06 does so with MaxAge 0, raises that when it is told its start, and then waits for all groups from there.
 func (s *Subscription) notePromisedLocked(g *Group) {

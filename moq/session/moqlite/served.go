@@ -28,6 +28,7 @@ type served struct {
 	explained bool   // answerEndReason was sent
 	uncounted bool   // streams do not match groups, and answerStreams was not sent yet
 
+	promise   promise
 	broadcast string
 }
 
@@ -40,6 +41,7 @@ func (v *served) AppendHeader(b []byte, r *moq.GroupReader, _ int) []byte {
 		v.uncounted = true
 		return subgroupHeader{v.id, r.Sequence(), sub}.append(streamSubgroup.Append(b, v.s.v))
 	}
+	v.promise.note(r.Sequence(), r.Sequence())
 	return appendGroupHeader(b, v.s.v, v.id, r)
 }
 
@@ -74,6 +76,7 @@ func (v *served) AppendDatagram(b []byte, g moq.Datagram) []byte {
 	if !v.s.v.HasDatagrams() {
 		return nil
 	}
+	v.promise.note(g.Sequence, g.Sequence)
 	if v.objects {
 		v.uncounted = v.uncounted || g.Object != nil
 		return appendDatagramPayload(lite.Datagram{Subscribe: v.id, Sequence: g.Sequence, Timestamp: g.Timestamp}.Append(b, v.s.v), g)
@@ -83,7 +86,7 @@ func (v *served) AppendDatagram(b []byte, g moq.Datagram) []byte {
 
 // Begins answers that the subscription has started.
 func (v *served) Begins(sequence uint64) {
-	v.began = true
+	v.began, v.promise.start = true, sequence
 	if v.s.v >= lite.V05 {
 		v.answers = lite.SubscribeStart{Group: sequence}.Append(v.answers, v.s.v)
 	}

@@ -14,7 +14,7 @@ import (
 // A publisher on moq-lite skips groups in silence, and a gap in their numbers need not be a loss. So our relays ask to be
 // told, with extensionSkips; docs/reference/objects.md has the format. SUBSCRIBE_DROP cannot do that: it
 // counts in place of a stream, while we also report streams whose header may have arrived. Other viewers on 06 get
-// SUBSCRIBE_DROP for the groups that have had no stream.
+// SUBSCRIBE_DROP for the groups that have had no stream, or none with a header.
 
 const (
 	// answerSkipped precedes the number of a group that is left out or cut short, and the stream code that says why.
@@ -45,7 +45,7 @@ func (v *served) Report(sequence uint64, code core.StreamCode) bool {
 		return true
 	}
 	reason := cmp.Or(code, core.StreamExpired) // 0 would declare the number unused
-	v.answers = lite.SubscribeDrop{First: sequence, Last: sequence, Code: uint64(reason)}.Append(v.answers, v.s.v)
+	v.drop(lite.SubscribeDrop{First: sequence, Last: sequence, Code: uint64(reason)})
 	return true
 }
 
@@ -81,6 +81,9 @@ func (c *pull) dropped(m lite.SubscribeDrop) {
 	if m.Code == 0 || m.Code == uint64(codeUnused) {
 		c.declared(m)
 		return
+	}
+	if c.w.Track().HasUnused() { // only the first number is known to be a group
+		m.Last = m.First
 	}
 	for back := min(m.Last-m.First, maxDropped-1) + 1; back > 0; back-- {
 		c.skipped(m.Last-(back-1), m.Code)

@@ -8,6 +8,7 @@ import (
 	"testing/synctest"
 	"time"
 
+	"github.com/moqmesh/moqmesh/moq"
 	"github.com/moqmesh/moqmesh/moq/session/core"
 	"github.com/moqmesh/moqmesh/moq/wire/lite"
 )
@@ -51,4 +52,64 @@ func TestExpiredGroupsAreDropped(t *testing.T) {
 			t.Errorf("the groups %v are dropped, want 1000 and 2000", dropped)
 		}
 	})
+}
+
+// TestGroupsThatTheSourceLeavesOutAreDropped: the source names a start, and lets its oldest groups expire. The viewer hears
+// of each number below its lowest group exactly once, and not while a group could still be in time.
+func TestGroupsThatTheSourceLeavesOutAreDropped(t *testing.T) {
+	for name, leaveOut := range map[string]func(*moq.TrackWriter){
+		"in silence, as on 06":       func(*moq.TrackWriter) {},
+		"between declared numbers":   func(w *moq.TrackWriter) { w.SkipGroups(1001, 1999) },
+		"as a span, as on 07 in OLD": func(w *moq.TrackWriter) { w.OmitGroup(1000, moq.ErrExpired) },
+		"reset before its first frame": func(w *moq.TrackWriter) {
+			g, _ := w.Group(1000)
+			synctest.Wait()
+			g.Abort(moq.ErrExpired)
+		},
+	} {
+		t.Run(name, func(t *testing.T) {
+			synctest.Test(t, func(t *testing.T) {
+				relay := newSide(3)
+				w := relay.publishTrack(t, timedInfo)
+				peer, _ := serveRaw(t, lite.V06, relay)
+				answers := ask(t, peer, request(lite.V06, lite.StreamSubscribe, lite.Subscribe{
+					Broadcast: camera, Track: "v", Preferences: lite.Preferences{MaxAge: 2 * time.Second},
+				}))
+				r := bufio.NewReader(answers)
+				var named [3000]int
+				expect := func(when string, from, want int) {
+					t.Helper()
+					answers.SetReadDeadline(time.Now().Add(10 * time.Millisecond))
+					for {
+						kind, body, err := lite.ReadSubscribeAnswer(r, lite.V06, nil)
+						if err != nil {
+							break
+						}
+						if m, _ := lite.DecodeSubscribeDrop(body, lite.V06); kind == lite.AnswerDrop {
+							for n := m.First; n <= min(m.Last, 2999); n++ {
+								named[n]++
+							}
+						}
+					}
+					if i := slices.IndexFunc(named[from:], func(n int) bool { return n != want }); i >= 0 {
+						t.Fatalf("%s, %d is named %d times, want %d", when, from+i, named[from+i], want)
+					}
+				}
+				synctest.Wait()
+				w.SetStart(1000)
+				writeSpan(t, w, 4000, 5000, "a")
+				synctest.Wait()
+				writeSpan(t, w, 3000, 4000, "a")
+				leaveOut(w)
+				expect("within the budget", 2000, 0)
+
+				writeSpan(t, w, 5000, 6000, "a")
+				expect("after the budget", 1000, 1)
+
+				w.SkipGroups(2001, 2999)
+				w.OmitGroup(2000, moq.ErrExpired)
+				expect("after late news of the source", 1000, 1)
+			})
+		})
+	}
 }

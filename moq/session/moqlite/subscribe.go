@@ -128,6 +128,7 @@ func (s *Session) subscribe(ctx context.Context, q *request, m lite.Subscribe, v
 	options := s.options(m.Preferences)
 	options.Relay = q.relay
 	options.Objects = q.objects && !found.b.IsReplay()
+	v.promise.settled = found.b.IsReplay() // it leaves nothing out, and several goroutines send its groups
 	return s.peer.Sender.Deliver(found.b, key, options, v, false)
 }
 

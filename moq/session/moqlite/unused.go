@@ -42,7 +42,7 @@ func (v *served) Declare(r moq.GroupRange) bool {
 	if !v.s.peer.Config.Setup.Objects {
 		m.Code = uint64(codeUnused)
 	}
-	v.answers = m.Append(v.answers, v.s.v)
+	v.drop(m)
 	return true
 }
 

@@ -104,6 +104,7 @@ type Delivery struct {
 
 	unreported *moq.GroupReader // a loss whose report has to wait; usually nil
 	declared   *declarations    // nil unless the track has unused numbers
+	promiser   Promiser         // peer, while it may wait for groups below the lowest
 }
 
 // Deliver starts a subscription of peer, which Run serves. Errors are those of
@@ -293,9 +294,11 @@ func (v *Delivery) conclude() (over bool) {
 			v.lowest = min(v.lowest, first)
 			v.date()
 			v.peer.Begins(first)
+			v.promiser, _ = v.peer.(Promiser)
 		}
 	}
 	reporting, declaring := v.reportMissed(), v.declareUnused()
+	v.settlePromise()
 	at := Standing{
 		End: end, Known: known, Streams: v.streams, Waiting: len(v.waiting) > 0,
 		Drained: complete && len(v.waiting) == 0, Open: len(v.open) > 0 || reporting || declaring,

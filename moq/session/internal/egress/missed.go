@@ -21,10 +21,33 @@ const (
 type Reporter interface {
 	// WantsReports reports whether the peer understands that message. If not, it learns nothing of such groups.
 	WantsReports() bool
-	// WantsResets reports whether that includes groups whose stream was reset, and not only those that have had none.
+	// WantsResets reports whether that includes groups whose stream was reset, and not only those that have had no header.
 	WantsResets() bool
 	// Report queues the message for the next Settle. It returns false if too many are waiting.
 	Report(sequence uint64, code core.StreamCode) bool
+}
+
+// Promiser is a [Reporter] whose peer waits for every number from its start on. The source has named that start, and can
+// then leave out its oldest groups without naming each.
+type Promiser interface {
+	// Owes reports whether the peer has heard nothing of some number from its start to below a group.
+	Owes(below uint64) bool
+	// GiveUp queues messages for those numbers.
+	GiveUp(below uint64)
+}
+
+// settlePromise gives up the numbers between the start and the lowest group, once they would be too old to be sent.
+func (v *Delivery) settlePromise() {
+	if v.promiser == nil {
+		return
+	}
+	lowest, expired := v.sub.Lowest()
+	if expired {
+		v.promiser.GiveUp(lowest)
+	}
+	if expired || !v.promiser.Owes(lowest) {
+		v.promiser = nil
+	}
 }
 
 // reportsGroups reports whether a subscriber is told of the groups of frames that it misses.
@@ -125,9 +148,10 @@ func (v *Delivery) passOnFailure(g *groupSender, err error) {
 	}
 }
 
-// missReset has a stream that was reset reported, unless the peer would then count its group twice.
+// missReset has a stream that was reset reported, unless the peer would then count its group twice. It cannot before
+// the group has begun, since the header waits for that.
 func (v *Delivery) missReset(g *groupSender, err error) {
-	if reporter, ok := v.peer.(Reporter); !ok || g.subgroup || reporter.WantsResets() {
+	if reporter, ok := v.peer.(Reporter); !ok || g.subgroup || !g.begun || reporter.WantsResets() {
 		v.sub.Miss(&g.r, err)
 	}
 }
