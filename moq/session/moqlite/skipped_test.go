@@ -2,6 +2,7 @@ package moqlite_test
 
 import (
 	"bufio"
+	"io"
 	"slices"
 	"strings"
 	"testing"
@@ -112,4 +113,38 @@ func TestGroupsThatTheSourceLeavesOutAreDropped(t *testing.T) {
 			})
 		})
 	}
+}
+
+// TestHeaderOfAnExpiredGroupArrives: an older group expires at the source just after its first frame. SUBSCRIBE_DROP would count
+// it twice, so the viewer has to get its header, which an immediate reset would discard.
+func TestHeaderOfAnExpiredGroupArrives(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		relay := newSide(3)
+		w := relay.publishTrack(t, timedInfo)
+		peer, _ := serveRaw(t, lite.V06, relay)
+		ask(t, peer, request(lite.V06, lite.StreamSubscribe, lite.Subscribe{
+			Broadcast: camera, Track: "v", Preferences: lite.Preferences{MaxAge: 2 * time.Second},
+		}))
+		synctest.Wait()
+		writeSpan(t, w, 2000, 3000, "a")
+		synctest.Wait()
+		g := writeSpan(t, w, 1000, 0, "a")
+		synctest.Wait()
+		g.Abort(moq.ErrExpired)
+		aborted := time.Now()
+		time.Sleep(20 * time.Millisecond) // the viewer is busy
+
+		var b []byte
+		var err error
+		for range len(peer.uni) {
+			stream, _ := peer.AcceptUniStream(t.Context())
+			b, err = io.ReadAll(stream)
+		}
+		if len(b) == 0 || err == nil || time.Since(aborted) != 100*time.Millisecond {
+			t.Fatalf("the last stream has %d bytes and ends with %v after %v, want a reset after 100ms", len(b), err, time.Since(aborted))
+		}
+		if h, _, err := lite.ParseGroupHeader(b[1:], lite.V06); err != nil || h.Sequence != 1000 {
+			t.Errorf("its header is %+v, %v, want group 1000", h, err)
+		}
+	})
 }

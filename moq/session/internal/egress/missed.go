@@ -111,21 +111,27 @@ func (v *Delivery) notify(stream core.SendStream, r moq.GroupReader) {
 	SetFlow(stream, v.flow.id)
 	stream.SetPriority(noticeUrgency)
 	header, code := v.peer.AppendHeader(nil, &r, moq.MaxFrames), StreamCode(r.Err())
-	wait := max(noticeTime, 3*v.sender.conn.Stats().RTT)
-	sent := func() {
-		time.AfterFunc(wait, func() {
-			KeepWritten(stream)
-			stream.Reset(code)
-			v.notices.Add(-1)
-			v.sender.mark(v)
-		})
-	}
+	wait := v.headerTime()
+	sent := func() { v.endNotice(stream, code, wait) }
 	if sharing, ok := stream.(Sharing); ok && sharing.TryWriteShared(header, sent) {
 		return
 	}
 	v.sender.draining.Go(func() {
 		_, _ = stream.Write(header) // it fails if the peer has stopped the stream, or the session has ended
 		sent()
+	})
+}
+
+// headerTime is how long after it was sent a header should have been read.
+func (v *Delivery) headerTime() time.Duration { return max(noticeTime, 3*v.sender.conn.Stats().RTT) }
+
+// endNotice resets a stream that is counted in notices, after a wait.
+func (v *Delivery) endNotice(stream core.SendStream, code core.StreamCode, wait time.Duration) {
+	time.AfterFunc(wait, func() {
+		KeepWritten(stream)
+		stream.Reset(code)
+		v.notices.Add(-1)
+		v.sender.mark(v)
 	})
 }
 
@@ -140,18 +146,30 @@ func (v *Delivery) giveUp(g *groupSender, code core.StreamCode) {
 }
 
 // passOnFailure resets a stream whose group has ended early. The header of a group of frames may not even have been
-// written, so that is reported, too.
+// written, so that is reported, too. A peer that gets no such report can only learn of the group from its header, so
+// the reset of an older group, such as one that expires at the source during a join, lets that arrive first.
 func (v *Delivery) passOnFailure(g *groupSender, err error) {
+	if v.reports && !v.reportsReset(g) && g.r.Sequence() < v.newest && v.notices.Load() < maxNotices {
+		v.notices.Add(1)
+		v.endNotice(g.stream, StreamCode(err), v.headerTime())
+		return
+	}
 	g.stream.Reset(StreamCode(err))
 	if !g.subgroup {
 		v.missReset(g, err)
 	}
 }
 
-// missReset has a stream that was reset reported, unless the peer would then count its group twice. It cannot before
-// the group has begun, since the header waits for that.
+// reportsReset reports whether the reset of g can be reported, without the peer counting its group twice. The header is
+// not written until the group has begun.
+func (v *Delivery) reportsReset(g *groupSender) bool {
+	reporter, ok := v.peer.(Reporter)
+	return !ok || g.subgroup || !g.begun || reporter.WantsResets()
+}
+
+// missReset has a stream that was reset reported, if it can be.
 func (v *Delivery) missReset(g *groupSender, err error) {
-	if reporter, ok := v.peer.(Reporter); !ok || g.subgroup || !g.begun || reporter.WantsResets() {
+	if v.reportsReset(g) {
 		v.sub.Miss(&g.r, err)
 	}
 }
