@@ -93,12 +93,15 @@ func (c tappedConn) note(request []byte) {
 	}
 }
 
+// fetchNeighbours is the stream type of a FETCH that also asks for the unused numbers around its group.
+const fetchNeighbours = 0x2d75
+
 // decodeFetch returns the group that a request fetches, if it is a FETCH.
 func decodeFetch(request []byte, v lite.Version) (id trackID, number uint64, ok bool) {
 	r := bytes.NewReader(request)
 	kind, _ := v.Encoding().ReadVarint(r) // ReadBody fails, too
 	body, err := lite.ReadBody(r, v, nil)
-	if err != nil || lite.BidiStream(kind) != lite.StreamFetch {
+	if err != nil || lite.BidiStream(kind) != lite.StreamFetch && kind != fetchNeighbours {
 		return id, 0, false
 	}
 	m, err := lite.DecodeFetch(body, v)
