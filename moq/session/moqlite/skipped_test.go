@@ -80,7 +80,9 @@ func TestGroupsThatTheSourceLeavesOutAreDropped(t *testing.T) {
 				var named [3000]int
 				expect := func(when string, from, want int) {
 					t.Helper()
-					answers.SetReadDeadline(time.Now().Add(10 * time.Millisecond))
+					if err := answers.SetReadDeadline(time.Now().Add(10 * time.Millisecond)); err != nil {
+						t.Fatal(err)
+					}
 					for {
 						kind, body, err := lite.ReadSubscribeAnswer(r, lite.V06, nil)
 						if err != nil {
