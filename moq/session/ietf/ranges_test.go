@@ -337,7 +337,8 @@ func TestSlowViewersHoldARangeBack(t *testing.T) {
 		next := item{group: 61, payload: strings.Repeat("x", 20*size)}
 		go publisher.uniOf(next)
 		c.serve(2 * time.Second)
-		if now, all := p.written.Load(), int64(len(orders)*len(objects)*size); now != held || now > all*2/3 {
+		// The receive windows on the way tune themselves, and behind two relays take 15 to 25 MB.
+		if now, all := p.written.Load(), int64(len(orders)*len(objects)*size); now != held || now > all*5/6 {
 			t.Errorf("the publisher has written %d bytes of %d, and %d before", now, all, held)
 		}
 		if got := viewer.objects(); got[len(got)-1].group != next.group {
